@@ -74,14 +74,13 @@ public class LargeValues {
     Key marker = Key.of("upload", manifest.upload());
     while (true) {
       try {
-        client.transact(
-            tx -> {
-              if (tx.get(rows, marker).isEmpty()) {
-                throw new IllegalStateException("the upload has expired");
-              }
-              tx.delete(rows, marker);
-              tx.put(rows, Key.of("manifest", name), manifest.text());
-            });
+        client.transact(tx -> {
+          if (tx.get(rows, marker).isEmpty()) {
+            throw new IllegalStateException("the upload has expired");
+          }
+          tx.delete(rows, marker);
+          tx.put(rows, Key.of("manifest", name), manifest.text());
+        });
         return;
       } catch (OutcomeUnknownException e) {
         if (e.pendingWrite().orElseThrow(() -> e).settle(Duration.ofMinutes(1))) {
@@ -146,12 +145,11 @@ public class LargeValues {
 
   /** Reads the marker and the manifest at one instant. An answer of true stays true. */
   private boolean isGarbage(String name, String id) {
-    return client.transactAndGet(
-        tx -> {
-          boolean inProgress = tx.get(rows, Key.of("upload", id)).isPresent();
-          Optional<Manifest> current = tx.get(rows, Key.of("manifest", name)).map(Manifest::parse);
-          return !inProgress && !current.map(Manifest::upload).equals(Optional.of(id));
-        });
+    return client.transactAndGet(tx -> {
+      boolean inProgress = tx.get(rows, Key.of("upload", id)).isPresent();
+      Optional<Manifest> current = tx.get(rows, Key.of("manifest", name)).map(Manifest::parse);
+      return !inProgress && !current.map(Manifest::upload).equals(Optional.of(id));
+    });
   }
 
   public static void main(String[] arguments) throws InterruptedException {

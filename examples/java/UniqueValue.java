@@ -47,11 +47,10 @@ public class UniqueValue {
 
   /** Returns true if the user now owns the name. */
   boolean claimName(String name, String user) {
-    return settled(
-        () -> {
-          Conditional<String> result = names.putIfAbsent(name, user);
-          return result.applied() || result.present().equals(Optional.of(user));
-        });
+    return settled(() -> {
+      Conditional<String> result = names.putIfAbsent(name, user);
+      return result.applied() || result.present().equals(Optional.of(user));
+    });
   }
 
   /** Frees the name, and returns false if the user did not own it. */
@@ -61,41 +60,38 @@ public class UniqueValue {
 
   /** Creates a user. Returns false if the address is taken, or the user has another one. */
   boolean register(String user, String address) {
-    return transact(
-        tx -> {
-          if (tx.get(users, user).filter(current -> !current.equals(address)).isPresent()) {
-            return false;
-          }
-          emails.claim(tx, address, user);
-          tx.put(users, user, address);
-          return true;
-        });
+    return transact(tx -> {
+      if (tx.get(users, user).filter(current -> !current.equals(address)).isPresent()) {
+        return false;
+      }
+      emails.claim(tx, address, user);
+      tx.put(users, user, address);
+      return true;
+    });
   }
 
   /** Returns true if the user now has this address, and false if it is taken or the user gone. */
   boolean changeAddress(String user, String address) {
-    return transact(
-        tx -> {
-          Optional<String> old = tx.get(users, user);
-          if (old.isPresent()) {
-            emails.move(tx, old.get(), address, user);
-            tx.put(users, user, address);
-          }
-          return old.isPresent();
-        });
+    return transact(tx -> {
+      Optional<String> old = tx.get(users, user);
+      if (old.isPresent()) {
+        emails.move(tx, old.get(), address, user);
+        tx.put(users, user, address);
+      }
+      return old.isPresent();
+    });
   }
 
   /** Deletes a user and frees the address. Returns false if there was no such user. */
   boolean deleteUser(String user) {
-    return transact(
-        tx -> {
-          Optional<String> address = tx.get(users, user);
-          if (address.isPresent()) {
-            emails.release(tx, address.get(), user);
-            tx.delete(users, user);
-          }
-          return address.isPresent();
-        });
+    return transact(tx -> {
+      Optional<String> address = tx.get(users, user);
+      if (address.isPresent()) {
+        emails.release(tx, address.get(), user);
+        tx.delete(users, user);
+      }
+      return address.isPresent();
+    });
   }
 
   private boolean transact(Predicate<TransactionContext> body) {
@@ -163,14 +159,13 @@ public class UniqueValue {
   }
 
   private boolean rowsMatch(String run) {
-    return client.transactAndGet(
-        tx -> {
-          Map<String, String> addressByUser =
-              tx.scan(users, run).stream().collect(Collectors.toMap(Entry::key, Entry::value));
-          List<Entry<String, String>> owners = tx.scan(client.keyspace("emails"), run);
-          return owners.size() == addressByUser.size()
-              && owners.stream().allMatch(row -> row.key().equals(addressByUser.get(row.value())));
-        });
+    return client.transactAndGet(tx -> {
+      Map<String, String> addressByUser =
+          tx.scan(users, run).stream().collect(Collectors.toMap(Entry::key, Entry::value));
+      List<Entry<String, String>> owners = tx.scan(client.keyspace("emails"), run);
+      return owners.size() == addressByUser.size()
+          && owners.stream().allMatch(row -> row.key().equals(addressByUser.get(row.value())));
+    });
   }
 
   /** Runs an action for all users at once, and returns those for whom it returned true. */
@@ -178,14 +173,13 @@ public class UniqueValue {
     Phaser start = new Phaser(CALLERS);
     List<CompletableFuture<Optional<String>>> results =
         IntStream.range(0, CALLERS)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> {
-                          start.arriveAndAwaitAdvance();
-                          return Optional.of(run + "user" + i).filter(action);
-                        },
-                        task -> new Thread(task).start()))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(
+                    () -> {
+                      start.arriveAndAwaitAdvance();
+                      return Optional.of(run + "user" + i).filter(action);
+                    },
+                    task -> new Thread(task).start()))
             .toList();
     return results.stream().flatMap(result -> result.join().stream()).toList();
   }

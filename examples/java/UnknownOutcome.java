@@ -183,13 +183,12 @@ public class UnknownOutcome {
     private boolean holding;
 
     Relay(int port) throws IOException {
-      inBackground(
-          () -> {
-            while (true) {
-              Socket client = listener.accept();
-              inBackground(() -> connect(client, port));
-            }
-          });
+      inBackground(() -> {
+        while (true) {
+          Socket client = listener.accept();
+          inBackground(() -> connect(client, port));
+        }
+      });
     }
 
     String address() {
@@ -225,14 +224,13 @@ public class UnknownOutcome {
 
     private static void inBackground(Task task) {
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  task.run();
-                } catch (IOException | InterruptedException e) {
-                  // The connection has ended. The client reports that if it matters.
-                }
-              });
+          new Thread(() -> {
+            try {
+              task.run();
+            } catch (IOException | InterruptedException e) {
+              // The connection has ended. The client reports that if it matters.
+            }
+          });
       thread.setDaemon(true);
       thread.start();
     }

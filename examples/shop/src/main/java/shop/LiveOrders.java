@@ -56,11 +56,10 @@ class LiveOrders {
       browser.onCompletion(watch::close);
       watch
           .ended()
-          .whenComplete(
-              (done, failure) -> {
-                watches.remove(watch);
-                end(browser, watch.failure().orElse(null));
-              });
+          .whenComplete((done, failure) -> {
+            watches.remove(watch);
+            end(browser, watch.failure().orElse(null));
+          });
     } catch (CapstanException | IllegalArgumentException e) {
       end(browser, e); // after an HTTP error, a browser would not reconnect
     }

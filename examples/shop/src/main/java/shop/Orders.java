@@ -73,11 +73,10 @@ class Orders {
   @GetMapping("/api/orders")
   Served<List<Order>> latest(Session session, HttpServletRequest request) {
     Key history = Key.of(Logins.customer(request), "by-time");
-    return Served.by(
-        receipts -> {
-          var page = orders.in(session).receipts(receipts).reversed().range(history).page(20);
-          return page.items().stream().map(Entry::value).toList();
-        });
+    return Served.by(receipts -> {
+      var page = orders.in(session).receipts(receipts).reversed().range(history).page(20);
+      return page.items().stream().map(Entry::value).toList();
+    });
   }
 
   /**

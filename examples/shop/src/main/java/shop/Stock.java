@@ -23,9 +23,8 @@ class Stock {
 
   @GetMapping("/api/stock")
   Served<Map<String, Long>> list() {
-    return Served.by(
-        receipts ->
-            units.receipts(receipts).scan().collect(Collectors.toMap(Entry::key, Entry::value)));
+    return Served.by(receipts ->
+        units.receipts(receipts).scan().collect(Collectors.toMap(Entry::key, Entry::value)));
   }
 
   /**

@@ -37,12 +37,11 @@ class Warehouse {
   Served<List<Order>> list(
       @RequestParam Status status, Session session, HttpServletRequest request) {
     requireStaff(request);
-    return Served.by(
-        receipts -> {
-          var query = orders.in(session).receipts(receipts).index("by-status").equal(status);
-          var page = (status == Status.OPEN ? query : query.reversed()).page(20);
-          return page.items().stream().map(Entry::value).toList();
-        });
+    return Served.by(receipts -> {
+      var query = orders.in(session).receipts(receipts).index("by-status").equal(status);
+      var page = (status == Status.OPEN ? query : query.reversed()).page(20);
+      return page.items().stream().map(Entry::value).toList();
+    });
   }
 
   /** Changes only the order's row. The cluster moves its entry in the index. */

@@ -39,9 +39,8 @@ final class Browser {
     var store = cookies.getCookieStore();
     store
         .getURIs()
-        .forEach(
-            uri ->
-                store.get(uri).forEach(cookie -> copy.cookies.getCookieStore().add(uri, cookie)));
+        .forEach(uri ->
+            store.get(uri).forEach(cookie -> copy.cookies.getCookieStore().add(uri, cookie)));
     return copy;
   }
 

@@ -100,14 +100,13 @@ class CheckoutTest {
     Phaser start = new Phaser(buyers.size());
     List<CompletableFuture<Integer>> statuses =
         buyers.stream()
-            .map(
-                buyer ->
-                    CompletableFuture.supplyAsync(
-                        () -> {
-                          start.arriveAndAwaitAdvance();
-                          return buy(buyer, cart).status();
-                        },
-                        task -> new Thread(task).start()))
+            .map(buyer ->
+                CompletableFuture.supplyAsync(
+                    () -> {
+                      start.arriveAndAwaitAdvance();
+                      return buy(buyer, cart).status();
+                    },
+                    task -> new Thread(task).start()))
             .toList();
     return statuses.stream().collect(groupingBy(CompletableFuture::join, counting()));
   }

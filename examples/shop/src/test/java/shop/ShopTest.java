@@ -77,14 +77,11 @@ class ShopTest {
 
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              assertThat(ann.get(west, cart).json("data"))
-                  .isEqualTo(Map.of("anchor", 1, "compass", 2));
-              assertThat(ann.get(east, cart).json("data"))
-                  .isEqualTo(Map.of("anchor", 1, "compass", 2));
-              ann.get(west, "/api/login").expect(200);
-            });
+        .untilAsserted(() -> {
+          assertThat(ann.get(west, cart).json("data")).isEqualTo(Map.of("anchor", 1, "compass", 2));
+          assertThat(ann.get(east, cart).json("data")).isEqualTo(Map.of("anchor", 1, "compass", 2));
+          ann.get(west, "/api/login").expect(200);
+        });
     assertThat(ann.get(west, "/api/orders").json("data..product.id")).isEqualTo(List.of("compass"));
     assertThat(ann.get(west, "/api/stock").json("data.anchor")).isEqualTo(12);
   }

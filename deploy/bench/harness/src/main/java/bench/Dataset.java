@@ -116,13 +116,12 @@ final class Dataset {
       requireFew(failures);
       write
           .apply(key(number))
-          .whenComplete(
-              (result, failure) -> {
-                if (failure != null) {
-                  failures.add(failure);
-                }
-                permits.release();
-              });
+          .whenComplete((result, failure) -> {
+            if (failure != null) {
+              failures.add(failure);
+            }
+            permits.release();
+          });
     }
     acquire(permits, inFlight);
     requireFew(failures);

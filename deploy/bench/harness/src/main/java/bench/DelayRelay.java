@@ -115,15 +115,14 @@ public final class DelayRelay implements AutoCloseable {
     to.setTcpNoDelay(true);
     BlockingQueue<Chunk> link = new ArrayBlockingQueue<>(CHUNKS_IN_FLIGHT);
     Thread receiver = spawn(() -> receive(from, link));
-    spawn(
-        () -> {
-          try {
-            deliver(link, to);
-          } finally {
-            receiver.interrupt();
-            directions.countDown();
-          }
-        });
+    spawn(() -> {
+      try {
+        deliver(link, to);
+      } finally {
+        receiver.interrupt();
+        directions.countDown();
+      }
+    });
   }
 
   private static void receive(Socket from, BlockingQueue<Chunk> link) throws InterruptedException {
@@ -151,14 +150,13 @@ public final class DelayRelay implements AutoCloseable {
 
   private static Thread spawn(Task task) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                task.run();
-              } catch (IOException | InterruptedException closed) {
-                // Connections are refused and reset whenever a node starts or stops.
-              }
-            });
+        new Thread(() -> {
+          try {
+            task.run();
+          } catch (IOException | InterruptedException closed) {
+            // Connections are refused and reset whenever a node starts or stops.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
     return thread;

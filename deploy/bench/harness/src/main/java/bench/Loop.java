@@ -52,11 +52,10 @@ abstract class Loop {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     Mix.Operation operation = workload.mix().choose(random.nextInt(100));
     send(operation, random)
-        .whenComplete(
-            (result, failure) -> {
-              record(operation.isRead(), System.nanoTime() - startNanos, result != null, failure);
-              then.run();
-            });
+        .whenComplete((result, failure) -> {
+          record(operation.isRead(), System.nanoTime() - startNanos, result != null, failure);
+          then.run();
+        });
   }
 
   private CompletionStage<?> send(Mix.Operation operation, ThreadLocalRandom random) {

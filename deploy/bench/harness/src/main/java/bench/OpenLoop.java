@@ -27,14 +27,13 @@ final class OpenLoop extends Loop {
 
   @Override
   void start(Executor executor) {
-    executor.execute(
-        () -> {
-          long originNanos = System.nanoTime();
-          while (!stopped) {
-            issueDue(originNanos, System.nanoTime() - originNanos);
-            LockSupport.parkNanos(TICK_NANOS);
-          }
-        });
+    executor.execute(() -> {
+      long originNanos = System.nanoTime();
+      while (!stopped) {
+        issueDue(originNanos, System.nanoTime() - originNanos);
+        LockSupport.parkNanos(TICK_NANOS);
+      }
+    });
   }
 
   /** Issues the operations that are due {@code elapsedNanos} after the schedule's origin. */

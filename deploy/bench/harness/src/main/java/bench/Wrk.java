@@ -71,11 +71,10 @@ public final class Wrk implements Callable<Integer> {
   public static void main(String[] arguments) {
     System.exit(
         new CommandLine(new Wrk())
-            .setExecutionExceptionHandler(
-                (failure, command, parsed) -> {
-                  System.err.println(failure.getMessage());
-                  return 1;
-                })
+            .setExecutionExceptionHandler((failure, command, parsed) -> {
+              System.err.println(failure.getMessage());
+              return 1;
+            })
             .execute(arguments));
   }
 

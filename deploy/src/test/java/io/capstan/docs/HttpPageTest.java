@@ -62,7 +62,8 @@ class HttpPageTest {
       %s
       ## JSON types
 
-      %s""";
+      %s\
+      """;
 
   private record Route(String request, JsonNode operation) {
     String summary() {
@@ -165,16 +166,15 @@ class HttpPageTest {
   private String parameters(Stream<JsonNode> parameters) {
     return parameters
         .map(this::resolve)
-        .map(
-            parameter ->
-                item(
-                    "`%s` (%s%s, %s)"
-                        .formatted(
-                            parameter.path("name").asText(),
-                            parameter.path("required").asBoolean() ? "required, " : "",
-                            parameter.path("in").asText(),
-                            type(parameter.path("schema"))),
-                    description(parameter)))
+        .map(parameter ->
+            item(
+                "`%s` (%s%s, %s)"
+                    .formatted(
+                        parameter.path("name").asText(),
+                        parameter.path("required").asBoolean() ? "required, " : "",
+                        parameter.path("in").asText(),
+                        type(parameter.path("schema"))),
+                description(parameter)))
         .collect(joining());
   }
 
@@ -193,13 +193,12 @@ class HttpPageTest {
     return message
         .path("content")
         .propertyStream()
-        .map(
-            media ->
-                switch (media.getKey()) {
-                  case "application/json" -> "JSON " + type(media.getValue().path("schema"));
-                  case "application/octet-stream" -> "raw bytes";
-                  default -> "`" + media.getKey() + "`";
-                })
+        .map(media ->
+            switch (media.getKey()) {
+              case "application/json" -> "JSON " + type(media.getValue().path("schema"));
+              case "application/octet-stream" -> "raw bytes";
+              default -> "`" + media.getKey() + "`";
+            })
         .collect(joining(", or "));
   }
 

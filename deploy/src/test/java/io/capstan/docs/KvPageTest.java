@@ -54,7 +54,8 @@ class KvPageTest {
 
       These codes apply unless a command's page lists its own. [Errors](errors.md) gives the exit code of each error.
 
-      %s""";
+      %s\
+      """;
 
   private final CommandLine kv = Kv.commandLine(silentTerminal(), "", Kv.builtIns());
   private final CommandPage markdown = new CommandPage(kv);
@@ -76,10 +77,8 @@ class KvPageTest {
     }
     kv.getSubcommands()
         .values()
-        .forEach(
-            each ->
-                assertTrue(
-                    pages.containsKey(each.getCommandName() + ".md"), each.getCommandName()));
+        .forEach(each ->
+            assertTrue(pages.containsKey(each.getCommandName() + ".md"), each.getCommandName()));
 
     GeneratedPage.check(
         "kv.md",

@@ -317,9 +317,8 @@ public final class Admin {
    */
   public CompletionStage<List<Keyspace>> replaceKeyspaces(Map<String, Keyspace> replacements) {
     var all = ReplaceKeyspacesRequest.newBuilder();
-    replacements.forEach(
-        (name, keyspace) ->
-            all.addReplacementsBuilder().setName(name).setReplacement(keyspace.getIncarnation()));
+    replacements.forEach((name, keyspace) ->
+        all.addReplacementsBuilder().setName(name).setReplacement(keyspace.getIncarnation()));
     ReplaceKeyspacesRequest request = all.build();
     return retries.idempotent((address, limit) -> calls.replaceKeyspaces(address, request, limit));
   }
@@ -385,9 +384,8 @@ public final class Admin {
             .setAbove(above)
             .setKnowsSplits(true)
             .build();
-    return allShards.send(
-        (address, shards, limit) ->
-            calls.raiseVersions(address, request.toBuilder().addAllShards(shards).build(), limit));
+    return allShards.send((address, shards, limit) ->
+        calls.raiseVersions(address, request.toBuilder().addAllShards(shards).build(), limit));
   }
 
   /**
@@ -396,10 +394,9 @@ public final class Admin {
    * upgrade from release 2 is finished.
    */
   public CompletionStage<Void> resetShardTime() {
-    return allShards.send(
-        (address, shards, limit) ->
-            calls.resetShardTime(
-                address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
+    return allShards.send((address, shards, limit) ->
+        calls.resetShardTime(
+            address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
   }
 
   /** Returns a cluster view that includes every change acknowledged before this call. */
@@ -443,15 +440,14 @@ public final class Admin {
   public CompletionStage<List<KeyspaceSpace>> keyspaceSpace(String nodeId) {
     return retries
         .at(nodeId, address -> calls.space(address, deadline))
-        .thenApply(
-            status -> {
-              if (!status.hasSpace()) {
-                throw CapstanException.of(
-                    Failure.VERSION_UNSUPPORTED,
-                    "the node runs an earlier release, which does not report keyspace sizes");
-              }
-              return status.getSpace().getKeyspacesList();
-            });
+        .thenApply(status -> {
+          if (!status.hasSpace()) {
+            throw CapstanException.of(
+                Failure.VERSION_UNSUPPORTED,
+                "the node runs an earlier release, which does not report keyspace sizes");
+          }
+          return status.getSpace().getKeyspacesList();
+        });
   }
 
   /**
@@ -537,9 +533,8 @@ public final class Admin {
    */
   public CompletionStage<ChangeNodesResponse> changeNodes(ChangeNodesRequest request) {
     return requireRegions(request.getChangesList().stream().anyMatch(change -> change.hasRegion()))
-        .thenCompose(
-            supported ->
-                retries.change((address, limit) -> calls.changeNodes(address, request, limit)));
+        .thenCompose(supported ->
+            retries.change((address, limit) -> calls.changeNodes(address, request, limit)));
   }
 
   /** Fails if a request uses regions while a node could still ignore those fields. */
@@ -547,12 +542,11 @@ public final class Admin {
     return !used
         ? CompletableFuture.completedFuture(null)
         : latestCluster()
-            .thenAccept(
-                view -> {
-                  if (!Feature.REGIONS.isIn(view.toProto().getFormat())) {
-                    throw Feature.REGIONS.refusal();
-                  }
-                });
+            .thenAccept(view -> {
+              if (!Feature.REGIONS.isIn(view.toProto().getFormat())) {
+                throw Feature.REGIONS.refusal();
+              }
+            });
   }
 
   /**
@@ -569,9 +563,8 @@ public final class Admin {
    */
   public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
     return requireRegions(request.getRegionsCount() > 0)
-        .thenCompose(
-            supported ->
-                retries.change((address, limit) -> calls.setReplication(address, request, limit)));
+        .thenCompose(supported ->
+            retries.change((address, limit) -> calls.setReplication(address, request, limit)));
   }
 
   /** Removes a member that no longer holds any replicas. */

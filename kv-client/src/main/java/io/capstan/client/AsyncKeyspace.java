@@ -471,19 +471,18 @@ public final class AsyncKeyspace {
   public CompletionStage<ShardHistory> historyOfAll(byte[] prefix) {
     ByteString bytes = ByteString.copyFrom(prefix);
     return view()
-        .thenApply(
-            view -> {
-              ShardHistory history = history(view, bytes);
-              if (view.layout().initialCount() > 1
-                  && !view.isEventual(name)
-                  && view.hashedPart(name, bytes).length == prefix.length) {
-                throw CapstanException.of(
-                    Failure.CROSS_SHARD,
-                    "the keys span several shards; give them the same {tag} in a keyspace created"
-                        + " with --history and --hash-tags");
-              }
-              return history;
-            });
+        .thenApply(view -> {
+          ShardHistory history = history(view, bytes);
+          if (view.layout().initialCount() > 1
+              && !view.isEventual(name)
+              && view.hashedPart(name, bytes).length == prefix.length) {
+            throw CapstanException.of(
+                Failure.CROSS_SHARD,
+                "the keys span several shards; give them the same {tag} in a keyspace created"
+                    + " with --history and --hash-tags");
+          }
+          return history;
+        });
   }
 
   /** Returns the factory for watches of this keyspace. */
@@ -539,10 +538,8 @@ public final class AsyncKeyspace {
 
   io.capstan.v1.Keyspace describedIn(ClusterView view) {
     return view.keyspace(name)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"));
+        .orElseThrow(() ->
+            CapstanException.of(Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"));
   }
 
   OperationHeader header(int incarnation) {

@@ -45,9 +45,8 @@ record AttemptOperations(TransactionAttempt attempt) {
                     filter.isSparse()));
     return attempt
         .scan(query)
-        .thenApply(
-            rows ->
-                rows.stream().map(Results::row).collect(Collectors.toCollection(ArrayList::new)));
+        .thenApply(rows ->
+            rows.stream().map(Results::row).collect(Collectors.toCollection(ArrayList::new)));
   }
 
   CompletableFuture<?> put(String keyspace, byte[] key, byte[] value, Duration ttl) {

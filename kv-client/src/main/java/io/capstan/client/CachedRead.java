@@ -88,11 +88,10 @@ final class CachedRead {
           .thenCompose(done -> done.isPresent() ? serve(shared) : bypass());
     }
     return inTime(fill(own))
-        .thenCompose(
-            done ->
-                done.isPresent()
-                    ? answer(own, done.get().receipts().stream().map(this::asAsked).toList(), false)
-                    : bypass());
+        .thenCompose(done ->
+            done.isPresent()
+                ? answer(own, done.get().receipts().stream().map(this::asAsked).toList(), false)
+                : bypass());
   }
 
   /** Reads all keys, so that the response is consistent, in a session that records their floors. */
@@ -101,17 +100,16 @@ final class CachedRead {
     Session session = new Session(new HeldToken(Optional.empty()));
     AsyncKeyspace strong = caller.with(caller.options().withLevel(Level.STRONG)).in(session);
     return fetch(strong.confinedTo(rows.incarnation(), caller.deadline()))
-        .whenComplete(
-            (answer, failure) -> {
-              if (failure != null) {
-                entries.forEach(entry -> entry.cancel(false));
-                return;
-              }
-              Fill fill = new Fill(session.token(), wiring.ticker().nanos());
-              for (int i = 0; i < entries.size(); i++) {
-                entries.get(i).complete(new Entry(answer.value().get(i), fill));
-              }
-            });
+        .whenComplete((answer, failure) -> {
+          if (failure != null) {
+            entries.forEach(entry -> entry.cancel(false));
+            return;
+          }
+          Fill fill = new Fill(session.token(), wiring.ticker().nanos());
+          for (int i = 0; i < entries.size(); i++) {
+            entries.get(i).complete(new Entry(answer.value().get(i), fill));
+          }
+        });
   }
 
   /** Returns a fill's result, or empty if it fails or is slow. */

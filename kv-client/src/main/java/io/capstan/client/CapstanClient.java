@@ -91,11 +91,10 @@ public final class CapstanClient implements AutoCloseable {
 
   private Map<String, NearCache> newCaches(Builder builder) {
     Map<String, NearCache> created = new HashMap<>();
-    builder.caches.forEach(
-        (name, settings) -> {
-          AsyncKeyspace source = newKeyspace(name, null).in(newSession());
-          created.put(name, new NearCache(source, settings, wiring, builder.cacheWarnings));
-        });
+    builder.caches.forEach((name, settings) -> {
+      AsyncKeyspace source = newKeyspace(name, null).in(newSession());
+      created.put(name, new NearCache(source, settings, wiring, builder.cacheWarnings));
+    });
     return created;
   }
 

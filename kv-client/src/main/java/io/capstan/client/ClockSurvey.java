@@ -66,16 +66,15 @@ final class ClockSurvey {
     long sent = localMillis.getAsLong();
     return CompletableFuture.completedFuture(clock)
         .thenCompose(NodeClock::read)
-        .thenCompose(
-            time ->
-                time.isEmpty()
-                    ? CompletableFuture.completedFuture(time)
-                    // Both clocks round down, so a difference can be 1 ms too high.
-                    : sample(
-                        clock,
-                        left - 1,
-                        Math.max(lower, time.getAsLong() - localMillis.getAsLong() - 1),
-                        Math.min(upper, time.getAsLong() - sent)));
+        .thenCompose(time ->
+            time.isEmpty()
+                ? CompletableFuture.completedFuture(time)
+                // Both clocks round down, so a difference can be 1 ms too high.
+                : sample(
+                    clock,
+                    left - 1,
+                    Math.max(lower, time.getAsLong() - localMillis.getAsLong() - 1),
+                    Math.min(upper, time.getAsLong() - sent)));
   }
 
   /** Records a node's offset, which is null if the node did not respond. */

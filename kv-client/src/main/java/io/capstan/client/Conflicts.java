@@ -84,9 +84,8 @@ public final class Conflicts {
     ListConflictsRequest wanted = request.setKeyspace(rows.name()).build();
     return fresh
         .within(deadline)
-        .thenCompose(
-            view ->
-                new ConflictRun<>(calls, view.nodes(), deadline, limit, Found::new).run(wanted));
+        .thenCompose(view ->
+            new ConflictRun<>(calls, view.nodes(), deadline, limit, Found::new).run(wanted));
   }
 
   /**
@@ -131,14 +130,13 @@ public final class Conflicts {
         lost.getDeleted()
             ? keyspace.delete(key).thenApply(Conflicts::asPut)
             : put(keyspace, key, lost);
-    return written.thenApply(
-        answer -> {
-          if (!answer.value().superseded()
-              && Version.parse(answer.value().version()) instanceof Stamp restored) {
-            session.held().saw(incarnation, conflict.getKey(), restored);
-          }
-          return answer;
-        });
+    return written.thenApply(answer -> {
+      if (!answer.value().superseded()
+          && Version.parse(answer.value().version()) instanceof Stamp restored) {
+        session.held().saw(incarnation, conflict.getKey(), restored);
+      }
+      return answer;
+    });
   }
 
   private CompletionStage<Answer<WriteResult.Put>> put(

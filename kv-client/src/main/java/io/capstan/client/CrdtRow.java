@@ -45,18 +45,17 @@ public final class CrdtRow {
    */
   public CompletionStage<Boolean> isSupported() {
     return rows.view()
-        .thenApply(
-            view -> {
-              if (view.keyspace(rows.name())
-                  .filter(each -> each.getMode() == Mode.MODE_STRONG)
-                  .isPresent()) {
-                throw CapstanException.of(
-                    Failure.OPERATION_UNSUPPORTED,
-                    "keyspace '%s' is STRONG, but counters, sets, maps and siblings need an EVENTUAL keyspace with siblings; to count here, use increment"
-                        .formatted(rows.name()));
-              }
-              return isSupported(view, rows.name());
-            });
+        .thenApply(view -> {
+          if (view.keyspace(rows.name())
+              .filter(each -> each.getMode() == Mode.MODE_STRONG)
+              .isPresent()) {
+            throw CapstanException.of(
+                Failure.OPERATION_UNSUPPORTED,
+                "keyspace '%s' is STRONG, but counters, sets, maps and siblings need an EVENTUAL keyspace with siblings; to count here, use increment"
+                    .formatted(rows.name()));
+          }
+          return isSupported(view, rows.name());
+        });
   }
 
   static boolean isSupported(ClusterView view, String keyspace) {
@@ -94,14 +93,12 @@ public final class CrdtRow {
   /** Deletes a counter by reading it and subtracting what the read observed. */
   public CompletionStage<Answer<WriteResult.Delete>> reset() {
     return read(CrdtRead.newBuilder().setWantContext(true).build())
-        .thenCompose(
-            read ->
-                read.value().getContext().isEmpty()
-                    ? CompletableFuture.completedFuture(
-                        new Answer<>(
-                            new WriteResult.Delete(false, new byte[0], false), read.receipts()))
-                    : remove(
-                        CrdtRemoval.newBuilder().setContext(read.value().getContext()).build()));
+        .thenCompose(read ->
+            read.value().getContext().isEmpty()
+                ? CompletableFuture.completedFuture(
+                    new Answer<>(
+                        new WriteResult.Delete(false, new byte[0], false), read.receipts()))
+                : remove(CrdtRemoval.newBuilder().setContext(read.value().getContext()).build()));
   }
 
   /**

@@ -37,21 +37,15 @@ record ExpiryCalls(
       AsyncKeyspace rows, byte[] key, byte[] value, Instant expiry) {
     long end = end(rows);
     return rows.view()
-        .thenCompose(
-            view ->
-                time.clock(end)
-                    .thenApply(
-                        clock ->
-                            view.isEventual(rows.name())
-                                ? Math.max(clock.millis(), stampClock.millis())
-                                : clock.millis()))
-        .thenCompose(
-            start ->
-                until(end, rows)
-                    .put(
-                        key,
-                        value,
-                        positive(Duration.between(Instant.ofEpochMilli(start), expiry))));
+        .thenCompose(view ->
+            time.clock(end)
+                .thenApply(clock ->
+                    view.isEventual(rows.name())
+                        ? Math.max(clock.millis(), stampClock.millis())
+                        : clock.millis()))
+        .thenCompose(start ->
+            until(end, rows)
+                .put(key, value, positive(Duration.between(Instant.ofEpochMilli(start), expiry))));
   }
 
   CompletionStage<Answer<WriteResult.Put>> putKeeping(
@@ -84,14 +78,13 @@ record ExpiryCalls(
     long end = end(rows);
     Expected unchanged = Expected.version(current.version());
     return rows.view()
-        .thenCompose(
-            view ->
-                isSupported(view)
-                    ? compareAndSetKeeping(until(end, rows), key, unchanged, value, Duration.ZERO)
-                    : replaceWithTtl(
-                        new TtlReplacement(() -> until(end, rows), ByteString.copyFrom(key), value),
-                        current,
-                        end));
+        .thenCompose(view ->
+            isSupported(view)
+                ? compareAndSetKeeping(until(end, rows), key, unchanged, value, Duration.ZERO)
+                : replaceWithTtl(
+                    new TtlReplacement(() -> until(end, rows), ByteString.copyFrom(key), value),
+                    current,
+                    end));
   }
 
   private CompletionStage<Answer<CasOutcome>> replaceWithTtl(
@@ -100,11 +93,10 @@ record ExpiryCalls(
       return write.send(current, 0);
     }
     return time.clock(endNanos)
-        .thenCompose(
-            clock ->
-                clock.reported()
-                    ? write.send(current, TtlReplacement.remainingMillis(current, clock.millis()))
-                    : correction.replace(write, current));
+        .thenCompose(clock ->
+            clock.reported()
+                ? write.send(current, TtlReplacement.remainingMillis(current, clock.millis()))
+                : correction.replace(write, current));
   }
 
   /** Runs a write unless a node might ignore its {@code keep_expiry}, and so remove the expiry. */
@@ -112,16 +104,14 @@ record ExpiryCalls(
       AsyncKeyspace rows, Function<AsyncKeyspace, CompletionStage<T>> write) {
     long end = end(rows);
     return rows.view()
-        .thenCompose(
-            cached ->
-                isSupported(cached)
-                    ? CompletableFuture.completedFuture(cached)
-                    : fresh.within(left(end)))
-        .thenCompose(
-            view ->
-                isSupported(view)
-                    ? write.apply(until(end, rows))
-                    : CompletableFuture.failedFuture(Feature.KEEP_EXPIRY.refusal()));
+        .thenCompose(cached ->
+            isSupported(cached)
+                ? CompletableFuture.completedFuture(cached)
+                : fresh.within(left(end)))
+        .thenCompose(view ->
+            isSupported(view)
+                ? write.apply(until(end, rows))
+                : CompletableFuture.failedFuture(Feature.KEEP_EXPIRY.refusal()));
   }
 
   private static boolean isSupported(ClusterView view) {

@@ -55,11 +55,10 @@ final class ExpiryCorrection {
                 write.rows().get().deadline().dividedBy(2), earlier.copy(), false);
     return mayStart
         .thenCompose(ready -> send(write, current))
-        .whenComplete(
-            (answer, failure) -> {
-              inFlight.remove(write.key(), done);
-              done.complete(true);
-            });
+        .whenComplete((answer, failure) -> {
+          inFlight.remove(write.key(), done);
+          done.complete(true);
+        });
   }
 
   private CompletionStage<Answer<CasOutcome>> send(TtlReplacement write, Value current) {
@@ -68,11 +67,10 @@ final class ExpiryCorrection {
     long ttl = verified || left > TOLERANCE_MILLIS ? left : PROVISIONAL_TTL_MILLIS;
     return write
         .send(current, ttl)
-        .thenCompose(
-            answer ->
-                answer.value().applied()
-                    ? verify(write, current, new Applied(answer, ttl, sent, localMillis()))
-                    : completedFuture(answer));
+        .thenCompose(answer ->
+            answer.value().applied()
+                ? verify(write, current, new Applied(answer, ttl, sent, localMillis()))
+                : completedFuture(answer));
   }
 
   /** A write that the shard applied between two readings of the local clock. */
@@ -87,16 +85,14 @@ final class ExpiryCorrection {
       TtlReplacement write, Value before, Applied first) {
     return write
         .read()
-        .thenCompose(
-            row ->
-                row.filter(first::wrote)
-                    .map(after -> correct(write, before, after, first))
-                    .orElse(completedFuture(first.answer)))
-        .exceptionally(
-            failure -> {
-              UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
-              return first.answer;
-            });
+        .thenCompose(row ->
+            row.filter(first::wrote)
+                .map(after -> correct(write, before, after, first))
+                .orElse(completedFuture(first.answer)))
+        .exceptionally(failure -> {
+          UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
+          return first.answer;
+        });
   }
 
   private CompletionStage<Answer<CasOutcome>> correct(

@@ -86,34 +86,31 @@ public final class Feed {
   public CompletionStage<FeedBookmark> now(KeyRange keys) {
     return keyspace
         .view()
-        .thenCompose(
-            view ->
-                locate(
-                    keys,
-                    FeedBookmarks.oldest(0, ShardLayout.slicesOf(described(view), keys)),
-                    /* atEnd= */ true));
+        .thenCompose(view ->
+            locate(
+                keys,
+                FeedBookmarks.oldest(0, ShardLayout.slicesOf(described(view), keys)),
+                /* atEnd= */ true));
   }
 
   /** Returns the bookmark before the keys' oldest retained changes, which expires with them. */
   public CompletionStage<FeedBookmark> oldest(KeyRange keys) {
     return now(keys)
-        .thenCompose(
-            now ->
-                locate(
-                    keys,
-                    FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now)),
-                    /* atEnd= */ false));
+        .thenCompose(now ->
+            locate(
+                keys,
+                FeedBookmarks.oldest(now.getId(), FeedBookmarks.span(now)),
+                /* atEnd= */ false));
   }
 
   /** Asks each shard of a bookmark for the position of its first change, or of its end. */
   private CompletionStage<FeedBookmark> locate(KeyRange keys, FeedBookmark from, boolean atEnd) {
     return divide(from)
-        .thenCompose(
-            parts ->
-                Stages.allOf(
-                    parts.stream()
-                        .map(part -> locateInShard(keys, part, atEnd).toCompletableFuture())
-                        .toList()))
+        .thenCompose(parts ->
+            Stages.allOf(
+                parts.stream()
+                    .map(part -> locateInShard(keys, part, atEnd).toCompletableFuture())
+                    .toList()))
         .thenApply(parts -> parts.stream().reduce(this::join).orElseThrow());
   }
 
@@ -122,16 +119,14 @@ public final class Feed {
       KeyRange keys, FeedBookmark from, boolean atEnd) {
     FeedRead.Builder probe = FeedBookmarks.probe(from).toBuilder().setNow(atEnd);
     return read(ReadChanges.newBuilder().setKeys(keys).setFeed(probe).build())
-        .thenCompose(
-            page -> {
-              FeedBookmark first = FeedBookmarks.before(from, page);
-              SliceRange rest =
-                  SliceRanges.remove(FeedBookmarks.span(from), FeedBookmarks.span(first));
-              return rest.getCount() == 0
-                  ? CompletableFuture.completedFuture(first)
-                  : locateInShard(keys, FeedBookmarks.within(from, rest), atEnd)
-                      .thenApply(others -> join(first, others));
-            });
+        .thenCompose(page -> {
+          FeedBookmark first = FeedBookmarks.before(from, page);
+          SliceRange rest = SliceRanges.remove(FeedBookmarks.span(from), FeedBookmarks.span(first));
+          return rest.getCount() == 0
+              ? CompletableFuture.completedFuture(first)
+              : locateInShard(keys, FeedBookmarks.within(from, rest), atEnd)
+                  .thenApply(others -> join(first, others));
+        });
   }
 
   private FeedBookmark join(FeedBookmark first, FeedBookmark second) {

@@ -136,18 +136,17 @@ public final class NearCache {
               .formatted(source.name()));
     }
     return feed.now(KeyRanges.ALL)
-        .thenCompose(
-            start -> {
-              var empty =
-                  new CachedRows(
-                      described,
-                      settings.maxBytes(),
-                      new CacheFreshness(wiring.ticker(), wiring.clock()));
-              PageListener pages = settings.interceptor().apply(empty);
-              rows = empty;
-              lastWarning = null;
-              return new CacheFollower(feed, pages, pollWait, wiring.timeouts()).follow(start);
-            });
+        .thenCompose(start -> {
+          var empty =
+              new CachedRows(
+                  described,
+                  settings.maxBytes(),
+                  new CacheFreshness(wiring.ticker(), wiring.clock()));
+          PageListener pages = settings.interceptor().apply(empty);
+          rows = empty;
+          lastWarning = null;
+          return new CacheFollower(feed, pages, pollWait, wiring.timeouts()).follow(start);
+        });
   }
 
   private void stopped(@Nullable Throwable failure) {

@@ -172,18 +172,17 @@ public final class RangeDeletion {
     page = found;
     return rows.view()
         .thenCompose(view -> Stages.allOf(deletes(view, found)))
-        .thenApply(
-            answers -> {
-              page = null;
-              deleted +=
-                  answers.stream()
-                      .filter(answer -> answer.value().existed() && !answer.value().superseded())
-                      .count();
-              superseded += answers.stream().filter(answer -> answer.value().superseded()).count();
-              List<Receipt> receipts =
-                  answers.stream().flatMap(answer -> answer.receipts().stream()).toList();
-              return new Progress(deleted, 1, found.last() ? 1 : 0, receipts);
-            });
+        .thenApply(answers -> {
+          page = null;
+          deleted +=
+              answers.stream()
+                  .filter(answer -> answer.value().existed() && !answer.value().superseded())
+                  .count();
+          superseded += answers.stream().filter(answer -> answer.value().superseded()).count();
+          List<Receipt> receipts =
+              answers.stream().flatMap(answer -> answer.receipts().stream()).toList();
+          return new Progress(deleted, 1, found.last() ? 1 : 0, receipts);
+        });
   }
 
   /**
@@ -204,14 +203,13 @@ public final class RangeDeletion {
             .add(part.id());
       }
     }
-    entries.forEach(
-        (crdt, ids) -> {
-          var removed =
-              crdt.isCounter()
-                  ? rows.crdt(crdt).reset()
-                  : rows.crdt(crdt).remove(CrdtRemoval.newBuilder().addAllIds(ids).build());
-          deletes.addAll(Collections.nCopies(ids.size(), removed));
-        });
+    entries.forEach((crdt, ids) -> {
+      var removed =
+          crdt.isCounter()
+              ? rows.crdt(crdt).reset()
+              : rows.crdt(crdt).remove(CrdtRemoval.newBuilder().addAllIds(ids).build());
+      deletes.addAll(Collections.nCopies(ids.size(), removed));
+    });
     return deletes.stream().map(CompletionStage::toCompletableFuture).toList();
   }
 }

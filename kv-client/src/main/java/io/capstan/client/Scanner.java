@@ -142,15 +142,13 @@ public final class Scanner {
 
   private CompletionStage<ScanPage> collect(List<Row> rows, List<Receipt> receipts) {
     return read(remainingRows(), remainingRows())
-        .thenCompose(
-            page -> {
-              rows.addAll(page.rows());
-              receipts.addAll(page.receipts());
-              return page.last()
-                  ? CompletableFuture.completedFuture(
-                      new ScanPage(rows, true, page.next(), receipts))
-                  : collect(rows, receipts);
-            });
+        .thenCompose(page -> {
+          rows.addAll(page.rows());
+          receipts.addAll(page.receipts());
+          return page.last()
+              ? CompletableFuture.completedFuture(new ScanPage(rows, true, page.next(), receipts))
+              : collect(rows, receipts);
+        });
   }
 
   /** Reads a page. The numbers of rows apply only if it is a snapshot. */
@@ -169,19 +167,15 @@ public final class Scanner {
           .read(bound, snapshot)
           .thenApply(this::advance)
           // A keyspace that was recreated as another kind has no snapshots.
-          .exceptionallyCompose(
-              failure ->
-                  readsSnapshots()
-                      ? CompletableFuture.failedFuture(failure)
-                      : read(rowsMin, rowsMax));
+          .exceptionallyCompose(failure ->
+              readsSnapshots() ? CompletableFuture.failedFuture(failure) : read(rowsMin, rowsMax));
     }
     if (started) {
       return fill()
-          .thenCompose(
-              page ->
-                  page.isPresent()
-                      ? CompletableFuture.completedFuture(page.get())
-                      : read(rowsMin, rowsMax));
+          .thenCompose(page ->
+              page.isPresent()
+                  ? CompletableFuture.completedFuture(page.get())
+                  : read(rowsMin, rowsMax));
     }
     return (neighbor == null ? reads.plan(range) : reads.planBeside(neighbor))
         .thenAccept(this::start)

@@ -81,12 +81,11 @@ final class ShardedReads {
           .thenCompose(answer -> repeatIfStale(answer, keys, endNanos));
     }
     return readSnapshot(whole)
-        .exceptionallyCompose(
-            failure ->
-                switch (CapstanException.from(failure).failure()) {
-                  case CROSS_SHARD, LIMIT_EXCEEDED -> readPerTarget(view, keys, endNanos);
-                  default -> CompletableFuture.failedFuture(failure);
-                });
+        .exceptionallyCompose(failure ->
+            switch (CapstanException.from(failure).failure()) {
+              case CROSS_SHARD, LIMIT_EXCEEDED -> readPerTarget(view, keys, endNanos);
+              default -> CompletableFuture.failedFuture(failure);
+            });
   }
 
   /** Repeats a read as a snapshot if it revealed that the keyspace has changed and needs one. */
@@ -101,11 +100,10 @@ final class ShardedReads {
   private boolean wantsSnapshot(ClusterView view) {
     return view.keyspace(header.getKeyspace())
         .filter(SnapshotRequests::supports)
-        .map(
-            keyspace ->
-                header.getLevel() == Level.LEVEL_UNSPECIFIED
-                    ? keyspace.getOptions().getDefaultLevel()
-                    : header.getLevel())
+        .map(keyspace ->
+            header.getLevel() == Level.LEVEL_UNSPECIFIED
+                ? keyspace.getOptions().getDefaultLevel()
+                : header.getLevel())
         .equals(Optional.of(Level.LEVEL_STRONG));
   }
 
@@ -156,13 +154,12 @@ final class ShardedReads {
   private CompletionStage<Answer<List<Optional<Value>>>> readSnapshot(Request request) {
     return requests
         .submit(request)
-        .thenApply(
-            done ->
-                new Answer<>(
-                    done.outcome().getBatchGet().getResultsList().stream()
-                        .map(Results::value)
-                        .collect(Collectors.toList()),
-                    receipts(List.of(done))));
+        .thenApply(done ->
+            new Answer<>(
+                done.outcome().getBatchGet().getResultsList().stream()
+                    .map(Results::value)
+                    .collect(Collectors.toList()),
+                receipts(List.of(done))));
   }
 
   private CompletionStage<Answer<List<Optional<Value>>>> readPerTarget(
@@ -174,19 +171,17 @@ final class ShardedReads {
     }
     List<List<Integer>> parts = List.copyOf(positions.values());
     List<CompletableFuture<List<Completion>>> answers = new ArrayList<>();
-    positions.forEach(
-        (target, part) ->
-            answers.add(readKeys(view, target, part.stream().map(keys::get).toList(), endNanos)));
+    positions.forEach((target, part) ->
+        answers.add(readKeys(view, target, part.stream().map(keys::get).toList(), endNanos)));
     return Stages.allOf(answers)
         .thenApply(completions -> merge(keys.size(), parts, completions))
-        .exceptionallyCompose(
-            failure -> {
-              // A recreated keyspace may place the keys differently.
-              ClusterView latest = requests.cachedView();
-              return latest != null && incarnation(latest) != incarnation(view)
-                  ? batchGet(latest, keys, endNanos)
-                  : CompletableFuture.failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          // A recreated keyspace may place the keys differently.
+          ClusterView latest = requests.cachedView();
+          return latest != null && incarnation(latest) != incarnation(view)
+              ? batchGet(latest, keys, endNanos)
+              : CompletableFuture.failedFuture(failure);
+        });
   }
 
   /**
@@ -200,13 +195,12 @@ final class ShardedReads {
             Operations.batchGet(keys),
             requests.leftUntil(endNanos))
         .thenApply(List::of)
-        .exceptionallyCompose(
-            failure -> {
-              boolean tooLarge = CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED;
-              return tooLarge && target.eventual() && keys.size() > 1
-                  ? readInHalves(planned, target, keys, endNanos)
-                  : CompletableFuture.failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          boolean tooLarge = CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED;
+          return tooLarge && target.eventual() && keys.size() > 1
+              ? readInHalves(planned, target, keys, endNanos)
+              : CompletableFuture.failedFuture(failure);
+        });
   }
 
   private CompletableFuture<List<Completion>> readInHalves(
@@ -252,10 +246,8 @@ final class ShardedReads {
     return requests
         .viewWith(header.getKeyspace(), deadlineNanos)
         .thenApply(this::incarnation)
-        .thenApply(
-            incarnation ->
-                new Plan(
-                    incarnation, List.of(Target.slices(List.of(KeySlices.of(incarnation, key))))));
+        .thenApply(incarnation ->
+            new Plan(incarnation, List.of(Target.slices(List.of(KeySlices.of(incarnation, key))))));
   }
 
   /**
@@ -305,24 +297,20 @@ final class ShardedReads {
 
   /** Reads one page of a query, which the receiving node merges from the shards. */
   CompletionStage<Completion> query(IndexQuery query) {
-    return viewWhere(
-            view ->
-                view.keyspace(keyspace())
-                    .flatMap(known -> IndexDefinitions.find(known, query.getIndex()))
-                    .isPresent())
-        .thenCompose(
-            view -> {
-              if (!Feature.INDEXES.isIn(view.toProto())) {
-                throw Feature.INDEXES.refusal();
-              }
-              // A snapshot of several shards needs a leader, to which a transaction goes directly.
-              return !query.hasTag() && wantsSnapshot(view) && view.targetsOf(keyspace()).size() > 1
-                  ? read(SnapshotRequests.query(query))
-                  : send(
-                      targetOf(query),
-                      Operation.newBuilder().setQuery(query).build(),
-                      deadlineNanos);
-            });
+    return viewWhere(view ->
+            view.keyspace(keyspace())
+                .flatMap(known -> IndexDefinitions.find(known, query.getIndex()))
+                .isPresent())
+        .thenCompose(view -> {
+          if (!Feature.INDEXES.isIn(view.toProto())) {
+            throw Feature.INDEXES.refusal();
+          }
+          // A snapshot of several shards needs a leader, to which a transaction goes directly.
+          return !query.hasTag() && wantsSnapshot(view) && view.targetsOf(keyspace()).size() > 1
+              ? read(SnapshotRequests.query(query))
+              : send(
+                  targetOf(query), Operation.newBuilder().setQuery(query).build(), deadlineNanos);
+        });
   }
 
   /** Routes to the tag's shard, or else to a random one, so that all nodes share the merging. */

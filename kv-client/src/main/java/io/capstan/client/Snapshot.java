@@ -101,14 +101,13 @@ public final class Snapshot implements AutoCloseable {
   private static CompletionStage<Snapshot> closedIfUnwanted(CompletionStage<Snapshot> holding) {
     CompletableFuture<Snapshot> result = new CompletableFuture<>();
     Futures.ignoreFailure(
-        holding.whenComplete(
-            (held, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else if (!result.complete(held)) {
-                Futures.ignoreFailure(held.closeAsync());
-              }
-            }));
+        holding.whenComplete((held, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(failure);
+          } else if (!result.complete(held)) {
+            Futures.ignoreFailure(held.closeAsync());
+          }
+        }));
     return result;
   }
 
@@ -126,15 +125,13 @@ public final class Snapshot implements AutoCloseable {
     Transact.Builder hold = SnapshotRequests.hold(names, Math.toIntExact(lifetime.toMillis()));
     return first
         .viewWhere(view -> allowsSnapshot(view, names))
-        .thenCompose(
-            view -> {
-              names.forEach(
-                  name -> view.keyspace(name).ifPresent(SnapshotRequests::requireSupported));
-              if (!Feature.SNAPSHOT_READS.isIn(view.toProto())) {
-                throw Feature.SNAPSHOT_READS.refusal();
-              }
-              return first.hold(hold);
-            })
+        .thenCompose(view -> {
+          names.forEach(name -> view.keyspace(name).ifPresent(SnapshotRequests::requireSupported));
+          if (!Feature.SNAPSHOT_READS.isIn(view.toProto())) {
+            throw Feature.SNAPSHOT_READS.refusal();
+          }
+          return first.hold(hold);
+        })
         .thenApply(id -> new Snapshot(id, hold.getSteps(0), keyspaces));
   }
 
@@ -185,17 +182,15 @@ public final class Snapshot implements AutoCloseable {
     }
     return CompletableFuture.completedFuture(keys)
         .thenCompose(batch -> read(reads, gets(batch)))
-        .thenAccept(
-            done -> {
-              var results = done.outcome().getTransact().getResultsList().iterator();
-              keys.forEach(key -> found.put(key, Results.value(results.next().getRow())));
-              receipts.addAll(reads.receipts(List.of(done)));
-            })
-        .exceptionallyCompose(
-            failure ->
-                middle > 0 && CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED
-                    ? inHalves.get()
-                    : CompletableFuture.failedFuture(failure));
+        .thenAccept(done -> {
+          var results = done.outcome().getTransact().getResultsList().iterator();
+          keys.forEach(key -> found.put(key, Results.value(results.next().getRow())));
+          receipts.addAll(reads.receipts(List.of(done)));
+        })
+        .exceptionallyCompose(failure ->
+            middle > 0 && CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED
+                ? inHalves.get()
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static Transact.Builder gets(List<ByteString> keys) {
@@ -257,15 +252,13 @@ public final class Snapshot implements AutoCloseable {
         .get(index)
         .read(SnapshotRequests.release(id).setSteps(0, route))
         .thenRun(() -> {})
-        .exceptionallyCompose(
-            thrown -> {
-              Failure failure = CapstanException.from(thrown).failure();
-              boolean dropped =
-                  failure == Failure.KEYSPACE_UNKNOWN || failure == Failure.KEYSPACE_GONE;
-              return dropped && index + 1 < keyspaces.size()
-                  ? releaseThrough(index + 1)
-                  : CompletableFuture.allOf();
-            });
+        .exceptionallyCompose(thrown -> {
+          Failure failure = CapstanException.from(thrown).failure();
+          boolean dropped = failure == Failure.KEYSPACE_UNKNOWN || failure == Failure.KEYSPACE_GONE;
+          return dropped && index + 1 < keyspaces.size()
+              ? releaseThrough(index + 1)
+              : CompletableFuture.allOf();
+        });
   }
 
   /** Calls {@link #closeAsync}, and waits for it unless this is one of the client's threads. */

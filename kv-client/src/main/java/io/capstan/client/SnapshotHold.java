@@ -43,12 +43,11 @@ final class SnapshotHold {
   CompletionStage<ByteString> take() {
     return reads
         .read(hold, deadlineNanos)
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                abandon();
-              }
-            })
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            abandon();
+          }
+        })
         .thenCompose(done -> confirm(done.outcome().getTransact()));
   }
 
@@ -68,11 +67,10 @@ final class SnapshotHold {
     return reads
         .read(confirmation, requests.leftUntil(endNanos))
         .thenApply(done -> done.outcome().getTransact().getSnapshot())
-        .exceptionallyCompose(
-            failure -> {
-              Futures.ignoreFailure(reads.read(release().setSnapshot(snapshot), RELEASE_NANOS));
-              return CompletableFuture.failedFuture(asRetryable(failure));
-            });
+        .exceptionallyCompose(failure -> {
+          Futures.ignoreFailure(reads.read(release().setSnapshot(snapshot), RELEASE_NANOS));
+          return CompletableFuture.failedFuture(asRetryable(failure));
+        });
   }
 
   private Transact.Builder release() {

@@ -58,25 +58,23 @@ record SnapshotPages(
             ? readLatest(range.request(begun.next(), rows).build())
             : reads.query(request(query, begun.next(), rows)))
         .thenApply(response -> extend(begun, response))
-        .thenCompose(
-            page -> {
-              if (isComplete(page)) {
-                return CompletableFuture.completedFuture(page);
-              }
-              return query == null || reads.scansSnapshots()
-                  ? readHolding(bound)
-                  : readLatest(page, bound);
-            });
+        .thenCompose(page -> {
+          if (isComplete(page)) {
+            return CompletableFuture.completedFuture(page);
+          }
+          return query == null || reads.scansSnapshots()
+              ? readHolding(bound)
+              : readLatest(page, bound);
+        });
   }
 
   private CompletionStage<Completion> readLatest(Scan scan) {
     return reads
         .plan(range)
-        .thenCompose(
-            plan ->
-                plan.targets().size() == 1
-                    ? readOneShard(plan, scan)
-                    : reads.read(SnapshotRequests.scan(scan, range.reverse())));
+        .thenCompose(plan ->
+            plan.targets().size() == 1
+                ? readOneShard(plan, scan)
+                : reads.read(SnapshotRequests.scan(scan, range.reverse())));
   }
 
   /**
@@ -85,11 +83,8 @@ record SnapshotPages(
   private CompletionStage<Completion> readOneShard(ShardedReads.Plan plan, Scan scan) {
     return reads
         .scan(plan, plan.targets().get(0), scan.toBuilder(), range.reverse())
-        .exceptionallyCompose(
-            failure ->
-                reads.isOutdated(plan)
-                    ? readLatest(scan)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            reads.isOutdated(plan) ? readLatest(scan) : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<Page> readHolding(ByteString bound) {
@@ -99,14 +94,13 @@ record SnapshotPages(
             : SnapshotRequests.query(
                 request(query.toBuilder().setKeysOnly(true).build(), bound, 1));
     return Snapshot.holdShardsOf(LIFETIME, reads, firstKey)
-        .thenCompose(
-            held -> {
-              CompletionStage<Page> page = complete(Page.from(bound), held, filter != null);
-              // The release is awaited, because a command may exit as soon as it has the page.
-              return page.handle((done, failure) -> true)
-                  .thenCompose(ended -> held.closeAsync())
-                  .thenCompose(released -> page);
-            })
+        .thenCompose(held -> {
+          CompletionStage<Page> page = complete(Page.from(bound), held, filter != null);
+          // The release is awaited, because a command may exit as soon as it has the page.
+          return page.handle((done, failure) -> true)
+              .thenCompose(ended -> held.closeAsync())
+              .thenCompose(released -> page);
+        })
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(asRetryable(failure)));
   }
 
@@ -127,11 +121,10 @@ record SnapshotPages(
             : SnapshotRequests.query(request(query, begun.next(), rows));
     return held.read(reads, read)
         .thenApply(response -> extend(begun, response))
-        .thenCompose(
-            page ->
-                isComplete(page)
-                    ? CompletableFuture.completedFuture(page)
-                    : complete(page, held, filter != null));
+        .thenCompose(page ->
+            isComplete(page)
+                ? CompletableFuture.completedFuture(page)
+                : complete(page, held, filter != null));
   }
 
   private boolean isSparse() {

@@ -83,11 +83,10 @@ public final class Transactions {
    */
   public void run(Consumer<TransactionContext> body) {
     var unused =
-        call(
-            tx -> {
-              body.accept(tx);
-              return true;
-            });
+        call(tx -> {
+          body.accept(tx);
+          return true;
+        });
   }
 
   /** Like {@link #run}, but returns the result of the attempt that committed. */

@@ -32,12 +32,11 @@ final class Waiting {
     if (Thread.currentThread().isInterrupted()) {
       throw interruptedBeforeCommit();
     }
-    return onWrite(
-        () -> {
-          CompletableFuture<T> commit = request.get().toCompletableFuture();
-          completionOf(commit).awaitAdvance(0);
-          return commit;
-        });
+    return onWrite(() -> {
+      CompletableFuture<T> commit = request.get().toCompletableFuture();
+      completionOf(commit).awaitAdvance(0);
+      return commit;
+    });
   }
 
   /**

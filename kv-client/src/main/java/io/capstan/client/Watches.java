@@ -105,13 +105,12 @@ public final class Watches {
 
   /** Returns the position before the oldest retained change. Requires a change feed or history. */
   public CompletionStage<WatchPosition> oldest(KeyRange keys) {
-    return start(
-        view -> {
-          requireStrong(view, "retains no changes; watch from now on");
-          return described(view).hasHistory()
-              ? inHistory(view, keys, revisions -> Math.max(1, revisions.getCompacted()))
-              : inFeed(view, keys, feed -> feed.oldest(keys));
-        });
+    return start(view -> {
+      requireStrong(view, "retains no changes; watch from now on");
+      return described(view).hasHistory()
+          ? inHistory(view, keys, revisions -> Math.max(1, revisions.getCompacted()))
+          : inFeed(view, keys, feed -> feed.oldest(keys));
+    });
   }
 
   /**
@@ -121,13 +120,12 @@ public final class Watches {
    * @see Page#isScanning
    */
   public CompletionStage<WatchPosition> scan(KeyRange keys) {
-    return start(
-        view -> {
-          requireStrong(view, "cannot combine a scan with a watch; start the watch, and then scan");
-          return described(view).hasHistory()
-              ? end(view, keys).thenApply(HistoryWatch::withScan)
-              : inFeed(view, keys, feed -> feed.now(keys).thenApply(FeedBookmarks::withScan));
-        });
+    return start(view -> {
+      requireStrong(view, "cannot combine a scan with a watch; start the watch, and then scan");
+      return described(view).hasHistory()
+          ? end(view, keys).thenApply(HistoryWatch::withScan)
+          : inFeed(view, keys, feed -> feed.now(keys).thenApply(FeedBookmarks::withScan));
+    });
   }
 
   /** Finds a start position, even if the cached view predates the feed or a restore. */
@@ -137,11 +135,10 @@ public final class Watches {
         () -> keyspace.viewWhere(Watches::isWatchable).thenCompose(position);
     return attempt
         .get()
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE
-                    ? attempt.get()
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE
+                ? attempt.get()
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static boolean isWatchable(io.capstan.v1.Keyspace described) {
@@ -172,15 +169,14 @@ public final class Watches {
     List<ShardHistory> shards = shards(view, keys);
     return Stages.allOf(
             shards.stream().map(shard -> shard.revisions().toCompletableFuture()).toList())
-        .thenApply(
-            latest -> {
-              WatchPosition.Builder position = origin(view);
-              for (int i = 0; i < shards.size(); i++) {
-                position.putShards(
-                    shards.get(i).shard(), before(firstRevision.applyAsLong(latest.get(i))));
-              }
-              return position.build();
-            });
+        .thenApply(latest -> {
+          WatchPosition.Builder position = origin(view);
+          for (int i = 0; i < shards.size(); i++) {
+            position.putShards(
+                shards.get(i).shard(), before(firstRevision.applyAsLong(latest.get(i))));
+          }
+          return position.build();
+        });
   }
 
   /**
@@ -190,26 +186,25 @@ public final class Watches {
   public CompletionStage<WatchPosition> before(KeyRange keys, long revision) {
     return keyspace
         .viewWhere(Watches::isWatchable)
-        .thenApply(
-            view -> {
-              if (view.isEventual(keyspace.name())) {
-                throw invalid("the keyspace is EVENTUAL, and has no revisions; watch from now on");
-              }
-              requireWatchable(view);
-              if (!described(view).hasHistory()) {
-                throw invalid(
-                    "a change feed has no revisions; start from a bookmark, a scan or the oldest change");
-              }
-              List<ShardHistory> shards = shards(view, keys);
-              if (revision > 1 && shards.size() > 1) {
-                throw invalid(
-                    "each of the %d shards counts its own revisions; watch one key or one {tag}, or from revision 1"
-                        .formatted(shards.size()));
-              }
-              WatchPosition.Builder position = origin(view);
-              shards.forEach(shard -> position.putShards(shard.shard(), before(revision)));
-              return position.build();
-            });
+        .thenApply(view -> {
+          if (view.isEventual(keyspace.name())) {
+            throw invalid("the keyspace is EVENTUAL, and has no revisions; watch from now on");
+          }
+          requireWatchable(view);
+          if (!described(view).hasHistory()) {
+            throw invalid(
+                "a change feed has no revisions; start from a bookmark, a scan or the oldest change");
+          }
+          List<ShardHistory> shards = shards(view, keys);
+          if (revision > 1 && shards.size() > 1) {
+            throw invalid(
+                "each of the %d shards counts its own revisions; watch one key or one {tag}, or from revision 1"
+                    .formatted(shards.size()));
+          }
+          WatchPosition.Builder position = origin(view);
+          shards.forEach(shard -> position.putShards(shard.shard(), before(revision)));
+          return position.build();
+        });
   }
 
   private static Position before(long revision) {
@@ -242,10 +237,9 @@ public final class Watches {
 
   private CompletionStage<Watch.Arrival<Page>> firstPage(KeyRange keys, WatchPosition from) {
     return keyspace
-        .viewWhere(
-            described ->
-                described.getIncarnation() == from.getKeyspaceIncarnation()
-                    && (!previous || PreviousValues.areRecorded(described)))
+        .viewWhere(described ->
+            described.getIncarnation() == from.getKeyspaceIncarnation()
+                && (!previous || PreviousValues.areRecorded(described)))
         .thenApply(view -> next -> new Page(-1, List.of(), startSources(view, keys, from, next)));
   }
 

@@ -286,11 +286,10 @@ final class Wiring implements AutoCloseable {
           CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
     }
     return requestView(address)
-        .thenCompose(
-            view ->
-                views.current() == null && settings.clusterId().isEmpty()
-                    ? agreement.confirm(address, view)
-                    : CompletableFuture.completedFuture(view));
+        .thenCompose(view ->
+            views.current() == null && settings.clusterId().isEmpty()
+                ? agreement.confirm(address, view)
+                : CompletableFuture.completedFuture(view));
   }
 
   /**
@@ -307,13 +306,11 @@ final class Wiring implements AutoCloseable {
     int doubled = Math.min(viewTimeouts.get() / settings.seeds().size(), VIEW_LIMIT_DOUBLED_MAX);
     return nodes
         .fetchView(address, VIEW_LIMIT.multipliedBy(1L << doubled))
-        .whenComplete(
-            (view, failure) -> {
-              boolean timedOut =
-                  view == null
-                      && GrpcErrors.fromStatus(failure).failure() == Failure.DEADLINE_EXCEEDED;
-              viewTimeouts.updateAndGet(before -> timedOut ? before + 1 : 0);
-            });
+        .whenComplete((view, failure) -> {
+          boolean timedOut =
+              view == null && GrpcErrors.fromStatus(failure).failure() == Failure.DEADLINE_EXCEEDED;
+          viewTimeouts.updateAndGet(before -> timedOut ? before + 1 : 0);
+        });
   }
 
   private void refreshView() {

@@ -106,15 +106,14 @@ final class WriteOutcomes {
             deadlineNanos);
     return requests
         .submit(get)
-        .thenApply(
-            found -> {
-              Optional<Value> row = Results.value(found.outcome().getGet());
-              byte[] stamp = write.getHeader().getStamp().toByteArray();
-              return row.filter(value -> Arrays.equals(value.version(), stamp)).isPresent()
-                  ? new WriteOutcome.Done(new WriteResult.Put(stamp, false))
-                  : new WriteOutcome.Unknown(
-                      "keyspace '%s' is EVENTUAL and remembers no writes, only rows: it can tell that a put has happened while its row is the latest, and nothing else"
-                          .formatted(keyspace));
-            });
+        .thenApply(found -> {
+          Optional<Value> row = Results.value(found.outcome().getGet());
+          byte[] stamp = write.getHeader().getStamp().toByteArray();
+          return row.filter(value -> Arrays.equals(value.version(), stamp)).isPresent()
+              ? new WriteOutcome.Done(new WriteResult.Put(stamp, false))
+              : new WriteOutcome.Unknown(
+                  "keyspace '%s' is EVENTUAL and remembers no writes, only rows: it can tell that a put has happened while its row is the latest, and nothing else"
+                      .formatted(keyspace));
+        });
   }
 }

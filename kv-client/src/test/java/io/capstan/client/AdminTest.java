@@ -210,12 +210,11 @@ final class AdminTest {
   @Test
   void aViewFromBeforeTheCreationDoesNotConfirmADrop() throws Exception {
     cluster.node(3).describedEpochIs(100);
-    nextChangeOfEachNode(
-        change -> {
-          // The remaining members lack the keyspace, but in an earlier epoch.
-          cluster.node(3).doesNotDescribe();
-          return Change.carryOutThenBreak().carryOut(change);
-        });
+    nextChangeOfEachNode(change -> {
+      // The remaining members lack the keyspace, but in an earlier epoch.
+      cluster.node(3).doesNotDescribe();
+      return Change.carryOutThenBreak().carryOut(change);
+    });
 
     assertEquals(
         Failure.OUTCOME_UNKNOWN,

@@ -69,13 +69,12 @@ final class AsyncTransactionsTest {
   void aReadInFlightDoesNotSeeALaterWrite() {
     cluster.node(1).next(Behaviour.held(), Behaviour.held(), applied());
     var seen =
-        run(
-            tx -> {
-              var before = tx.get("bank", KEY);
-              var other = tx.get("bank", OTHER);
-              tx.put("bank", KEY, KEY);
-              return other.thenCompose(read -> before);
-            });
+        run(tx -> {
+          var before = tx.get("bank", KEY);
+          var other = tx.get("bank", OTHER);
+          tx.put("bank", KEY, KEY);
+          return other.thenCompose(read -> before);
+        });
     time.runUntil(() -> cluster.node(1).receivedCount() == 2);
     cluster.node(1).answerHeld();
     assertTrue(await(seen).isEmpty());
@@ -86,11 +85,10 @@ final class AsyncTransactionsTest {
   void aBodyThatLeavesAReadInFlightWritesNothing() {
     cluster.node(1).next(Behaviour.held(), applied());
     var result =
-        run(
-            tx -> {
-              Futures.ignoreFailure(tx.get("bank", OTHER));
-              return write(tx);
-            });
+        run(tx -> {
+          Futures.ignoreFailure(tx.get("bank", OTHER));
+          return write(tx);
+        });
     assertInstanceOf(IllegalStateException.class, failureOf(result));
     assertEquals(List.of(), sent);
   }
@@ -113,9 +111,8 @@ final class AsyncTransactionsTest {
       CompletableFuture<Runnable> respond = new CompletableFuture<>();
       cluster
           .node(1)
-          .next(
-              (item, link) ->
-                  respond.complete(() -> (applies ? applied() : failedAt(0)).handle(item, link)));
+          .next((item, link) ->
+              respond.complete(() -> (applies ? applied() : failedAt(0)).handle(item, link)));
       var result = run(this::write);
       Runnable response = await(respond);
       assertFalse(result.cancel(true));
@@ -148,11 +145,10 @@ final class AsyncTransactionsTest {
   @Test
   void aWriteToAnUnknownKeyspaceFailsTheTransaction() {
     var result =
-        run(
-            tx -> {
-              tx.delete("nowhere", KEY);
-              return write(tx);
-            });
+        run(tx -> {
+          tx.delete("nowhere", KEY);
+          return write(tx);
+        });
     assertEquals(Failure.KEYSPACE_UNKNOWN, codeOf(result));
     assertEquals(0, cluster.node(1).receivedCount());
   }
@@ -167,17 +163,16 @@ final class AsyncTransactionsTest {
     cluster.node(1).next(Behaviour.honest(), failedAt(0), failedAt(1));
     cluster
         .node(1)
-        .always(
-            (item, link) -> {
-              Operation operation = item.getOperation();
-              Behaviour read = operation.hasGet() ? Behaviour.honest() : applied();
-              int increment =
-                  operation.getTransact().getStepsList().stream()
-                      .map(Transact.Step::hasBoundedIncrement)
-                      .toList()
-                      .indexOf(true);
-              (increment < 0 ? read : failedAt(increment)).handle(item, link);
-            });
+        .always((item, link) -> {
+          Operation operation = item.getOperation();
+          Behaviour read = operation.hasGet() ? Behaviour.honest() : applied();
+          int increment =
+              operation.getTransact().getStepsList().stream()
+                  .map(Transact.Step::hasBoundedIncrement)
+                  .toList()
+                  .indexOf(true);
+          (increment < 0 ? read : failedAt(increment)).handle(item, link);
+        });
     assertInstanceOf(OutOfBoundsException.class, failureOf(run(body)));
     assertTrue(sent.get(0).getSteps(0).hasBoundedIncrement());
     assertEquals(2, runs.get());
@@ -188,14 +183,12 @@ final class AsyncTransactionsTest {
     cluster.node(1).next(applied(), Behaviour.honest(), failedAt(0));
     cluster.node(1).always(applied());
     await(
-        run(
-            tx ->
-                tx.getAll("bank", List.of(KEY, OTHER))
-                    .thenCompose(
-                        read ->
-                            runs.get() == 1
-                                ? tx.get("bank", new byte[3])
-                                : completedFuture(Optional.empty()))));
+        run(tx ->
+            tx.getAll("bank", List.of(KEY, OTHER))
+                .thenCompose(read ->
+                    runs.get() == 1
+                        ? tx.get("bank", new byte[3])
+                        : completedFuture(Optional.empty()))));
     assertEquals(2, runs.get());
     assertTrue(sent.stream().allMatch(request -> request.getHoldMillis() == 0));
   }
@@ -220,12 +213,11 @@ final class AsyncTransactionsTest {
     var gate = new CompletableFuture<Boolean>();
     var arrived = new CompletableFuture<Boolean>();
     var result =
-        run(
-            tx ->
-                tx.get("bank", KEY)
-                    .thenRun(() -> arrived.complete(true))
-                    .thenCompose(row -> gate)
-                    .thenCompose(open -> write(tx)));
+        run(tx ->
+            tx.get("bank", KEY)
+                .thenRun(() -> arrived.complete(true))
+                .thenCompose(row -> gate)
+                .thenCompose(open -> write(tx)));
     Runnable respond = Outcomes.done(read);
     time.advance(Duration.ofMillis(4900));
     respond.run();
@@ -322,9 +314,8 @@ final class AsyncTransactionsTest {
 
   private CompletionStage<List<Row>> readMoreOnRetry(AsyncTransactionContext tx) {
     return tx.get("bank", KEY)
-        .thenCompose(
-            read ->
-                runs.get() == 1 ? completedFuture(List.of()) : tx.scan("bank", ScanRange.all()));
+        .thenCompose(read ->
+            runs.get() == 1 ? completedFuture(List.of()) : tx.scan("bank", ScanRange.all()));
   }
 
   private CompletableFuture<Integer> write(AsyncTransactionContext tx) {

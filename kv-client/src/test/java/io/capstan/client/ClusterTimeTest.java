@@ -44,11 +44,10 @@ class ClusterTimeTest {
   @Test
   void aPlausibleLocalClockIsKeptAndAnEstimateIsNeverAhead() {
     nodes =
-        List.of(
-            () -> {
-              now += 20;
-              return ahead(-10).read();
-            });
+        List.of(() -> {
+          now += 20;
+          return ahead(-10).read();
+        });
     assertEquals(-11, error());
     wallError = 0;
     assertEquals(0, error());

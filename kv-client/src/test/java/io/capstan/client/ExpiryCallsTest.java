@@ -50,11 +50,10 @@ class ExpiryCallsTest {
             .createKeyspace("bank", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
     cluster
         .node(1)
-        .always(
-            (item, link) -> {
-              sent.add(item.getOperation());
-              Behaviour.honest().handle(item, link);
-            });
+        .always((item, link) -> {
+          sent.add(item.getOperation());
+          Behaviour.honest().handle(item, link);
+        });
   }
 
   private CapstanClient open(CapstanClient.Builder builder) {
@@ -149,13 +148,12 @@ class ExpiryCallsTest {
     for (int node = 1; node <= 3; node++) {
       cluster
           .node(node)
-          .always(
-              (item, link) -> {
-                if (item.getOperation().hasPut()) {
-                  puts.add(item);
-                }
-                then.handle(item, link);
-              });
+          .always((item, link) -> {
+            if (item.getOperation().hasPut()) {
+              puts.add(item);
+            }
+            then.handle(item, link);
+          });
     }
     return puts;
   }

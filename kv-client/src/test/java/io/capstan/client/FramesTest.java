@@ -54,15 +54,14 @@ final class FramesTest {
     CompletionStage<?> together =
         keyspace
             .get(bytes("before"))
-            .thenCompose(
-                answer -> {
-                  // This callback runs while a response is dispatched, so both writes are queued
-                  // before a flush.
-                  CompletionStage<?> small = keyspace.put(bytes("small"), new byte[4096]);
-                  return keyspace
-                      .batchWrite(puts(4, Limits.VALUE_BYTES_MAX - 512))
-                      .thenCombine(small, (a, b) -> a);
-                });
+            .thenCompose(answer -> {
+              // This callback runs while a response is dispatched, so both writes are queued
+              // before a flush.
+              CompletionStage<?> small = keyspace.put(bytes("small"), new byte[4096]);
+              return keyspace
+                  .batchWrite(puts(4, Limits.VALUE_BYTES_MAX - 512))
+                  .thenCombine(small, (a, b) -> a);
+            });
 
     cluster.node(1).answerHeld();
     done(together);

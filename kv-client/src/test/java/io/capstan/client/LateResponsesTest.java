@@ -31,10 +31,9 @@ final class LateResponsesTest {
     client = time.open(cluster.client().deadline(DEADLINE).prefer("n1"));
     cluster
         .node(1)
-        .next(
-            (item, link) -> {
-              var unused = lateResponse.thenAccept(late -> late.handle(item, link));
-            });
+        .next((item, link) -> {
+          var unused = lateResponse.thenAccept(late -> late.handle(item, link));
+        });
   }
 
   @AfterEach

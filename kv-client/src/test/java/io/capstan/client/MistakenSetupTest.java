@@ -97,10 +97,9 @@ class MistakenSetupTest {
             "::1:7400", "brackets",
             "\"db:7400\"", "quotes",
             "${SEEDS}", "variable")
-        .forEach(
-            (seed, cause) ->
-                assertContains(
-                    assertThrows(IllegalArgumentException.class, () -> client(seed)), cause));
+        .forEach((seed, cause) ->
+            assertContains(
+                assertThrows(IllegalArgumentException.class, () -> client(seed)), cause));
   }
 
   @Test

@@ -44,12 +44,11 @@ class ReplacedSourceTest {
     Pending successor = new Pending(new CompletableFuture<>(), false);
     Watch.Source<String> both =
         () ->
-            CompletableFuture.completedFuture(
-                next -> {
-                  next.accept(replaced);
-                  next.accept(successor);
-                  return null;
-                });
+            CompletableFuture.completedFuture(next -> {
+              next.accept(replaced);
+              next.accept(successor);
+              return null;
+            });
     List<String> signals = new ArrayList<>();
     Watch.publisher(() -> both, Runnable::run, Timers.system()).subscribe(new Recorder(signals));
 

@@ -107,10 +107,8 @@ final class SnapshotHoldTest {
     CompletableFuture<Boolean> gaveUp = new CompletableFuture<>();
     cluster
         .node(1)
-        .next(
-            (item, link) ->
-                Futures.reportFailure(
-                    gaveUp.thenRun(() -> snapshot("held", true).handle(item, link))));
+        .next((item, link) ->
+            Futures.reportFailure(gaveUp.thenRun(() -> snapshot("held", true).handle(item, link))));
     return gaveUp;
   }
 

@@ -143,17 +143,16 @@ final class StampedWritesTest {
     for (int number = 1; number <= 3; number++) {
       cluster
           .node(number)
-          .always(
-              (item, link) -> {
-                long ahead = stampOf(item).time().millis() - NOW;
-                if (ahead > 5_000 || ahead < -35_000) {
-                  Behaviour.refuse(ahead > 0 ? Failure.CLOCK_SKEW : Failure.STAMP_TOO_OLD)
-                      .handle(item, link);
-                } else {
-                  accepted.add(stampOf(item));
-                  Behaviour.honest().handle(item, link);
-                }
-              });
+          .always((item, link) -> {
+            long ahead = stampOf(item).time().millis() - NOW;
+            if (ahead > 5_000 || ahead < -35_000) {
+              Behaviour.refuse(ahead > 0 ? Failure.CLOCK_SKEW : Failure.STAMP_TOO_OLD)
+                  .handle(item, link);
+            } else {
+              accepted.add(stampOf(item));
+              Behaviour.honest().handle(item, link);
+            }
+          });
     }
     return accepted;
   }
@@ -210,11 +209,10 @@ final class StampedWritesTest {
     checkStamps();
     cluster
         .node(1)
-        .next(
-            (item, link) -> {
-              clockError.set(0);
-              Behaviour.applyThenBreakStream().handle(item, link);
-            });
+        .next((item, link) -> {
+          clockError.set(0);
+          Behaviour.applyThenBreakStream().handle(item, link);
+        });
     cluster.node(2).next(Behaviour.refuse(Failure.CLOCK_SKEW));
     cluster.node(2).next(Behaviour.refuse(Failure.DISK_FULL)); // ends the second round
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(keyspace.put(bytes("a"), bytes("1"))).failure());

@@ -93,11 +93,10 @@ final class TransactionFailuresTest {
   void conflictsEndBeforeTheDeadlineWithADefiniteFailure() {
     cluster.node(1).always(commit(false));
     CapstanException failure =
-        failureOf(
-            tx -> {
-              write(tx);
-              ticker.advance(Duration.ofMillis(1600));
-            });
+        failureOf(tx -> {
+          write(tx);
+          ticker.advance(Duration.ofMillis(1600));
+        });
     assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
     assertEquals(2, runs.get(), "a third attempt would have had 200 ms for its commit");
   }
@@ -106,11 +105,10 @@ final class TransactionFailuresTest {
   void aRetryThatLeavesNoTimeForItsCommitSendsNothing() {
     cluster.node(1).next(commit(false));
     CapstanException failure =
-        failureOf(
-            tx -> {
-              write(tx);
-              ticker.advance(Duration.ofMillis(runs.get() == 2 ? 4900 : 0));
-            });
+        failureOf(tx -> {
+          write(tx);
+          ticker.advance(Duration.ofMillis(runs.get() == 2 ? 4900 : 0));
+        });
     assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
   }
 
@@ -166,11 +164,10 @@ final class TransactionFailuresTest {
   @Test
   void aBodyThatOutlastsTheDeadlineSendsNothing() {
     CapstanException failure =
-        failureOf(
-            tx -> {
-              write(tx);
-              ticker.advance(Duration.ofSeconds(5));
-            });
+        failureOf(tx -> {
+          write(tx);
+          ticker.advance(Duration.ofSeconds(5));
+        });
     assertEquals(Failure.LIMIT_EXCEEDED, failure.failure());
     assertEquals(0, cluster.node(1).receivedCount());
   }
@@ -179,12 +176,11 @@ final class TransactionFailuresTest {
   void aFailedValidationNamesTheExceptionOfTheBody() {
     var thrown = new IllegalArgumentException("overdrawn");
     CapstanException failure =
-        failureOf(
-            tx -> {
-              tx.get("bank", KEY);
-              ticker.advance(Duration.ofSeconds(5));
-              throw thrown;
-            });
+        failureOf(tx -> {
+          tx.get("bank", KEY);
+          ticker.advance(Duration.ofSeconds(5));
+          throw thrown;
+        });
 
     assertEquals(Failure.LIMIT_EXCEEDED, failure.failure());
     assertTrue(failure.error().getMessage().contains(thrown.toString()));
@@ -421,11 +417,10 @@ final class TransactionFailuresTest {
               .createKeyspace("prices", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
       cluster.node(1).always(readOnlyPrices);
       for (int i = 0; i < 3; i++) {
-        client.transact(
-            tx -> {
-              tx.get("prices", KEY);
-              write(tx);
-            });
+        client.transact(tx -> {
+          tx.get("prices", KEY);
+          write(tx);
+        });
       }
     }
     assertEquals(1, refusals.get());

@@ -65,10 +65,9 @@ final class VerbsTest {
     for (int node = 1; node <= 3; node++) {
       cluster
           .node(node)
-          .always(
-              (item, link) ->
-                  (item.getOperation().hasDelete() ? Behaviour.supersede() : Behaviour.honest())
-                      .handle(item, link));
+          .always((item, link) ->
+              (item.getOperation().hasDelete() ? Behaviour.supersede() : Behaviour.honest())
+                  .handle(item, link));
     }
     RangeDeletion deletion = eventual.deleteRange(ScanRange.prefix(bytes("a")));
     assertEquals(0, done(deletion.nextStep()).deleted());

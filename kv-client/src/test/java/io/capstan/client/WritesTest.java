@@ -142,11 +142,10 @@ final class WritesTest {
     done(keyspace.put(bytes("a"), bytes("1")));
     cluster
         .node(1)
-        .next(
-            (item, link) -> {
-              cluster.isReplaced();
-              Behaviour.breakStream().handle(item, link);
-            });
+        .next((item, link) -> {
+          cluster.isReplaced();
+          Behaviour.breakStream().handle(item, link);
+        });
     CapstanException failure = failed(keyspace.put(bytes("a"), bytes("2")));
     assertEquals(Failure.OUTCOME_UNKNOWN, failure.failure());
     assertEquals(Optional.empty(), UnknownWrite.of(failure), "the write can no longer be retried");

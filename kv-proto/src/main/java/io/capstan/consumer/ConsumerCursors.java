@@ -97,12 +97,11 @@ public final class ConsumerCursors {
         .clearCursors()
         .addAllCursors(
             bookmark.getCursorsList().stream()
-                .filter(
-                    cursor ->
-                        FeedBookmarks.within(end, FeedBookmarks.slices(cursor))
-                            .getCursorsList()
-                            .stream()
-                            .anyMatch(last -> cursor.getPosition() < last.getPosition()))
+                .filter(cursor ->
+                    FeedBookmarks.within(end, FeedBookmarks.slices(cursor))
+                        .getCursorsList()
+                        .stream()
+                        .anyMatch(last -> cursor.getPosition() < last.getPosition()))
                 .toList())
         .build();
   }
@@ -118,11 +117,10 @@ public final class ConsumerCursors {
   public static List<Change> unscannedRemovals(
       List<Change> all, FeedBookmark from, FeedBookmark end) {
     return all.stream()
-        .filter(
-            change ->
-                !change.hasAfter()
-                    && !FeedBookmarks.wants(from, change)
-                    && !FeedBookmarks.wants(end, change))
+        .filter(change ->
+            !change.hasAfter()
+                && !FeedBookmarks.wants(from, change)
+                && !FeedBookmarks.wants(end, change))
         .toList();
   }
 

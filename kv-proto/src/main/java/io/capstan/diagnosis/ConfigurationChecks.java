@@ -28,13 +28,12 @@ final class ConfigurationChecks {
 
   private static void releases(Examination exam) {
     Map<String, List<String>> byRelease = new TreeMap<>();
-    exam.statuses.forEach(
-        (node, status) ->
-            byRelease
-                .computeIfAbsent(
-                    status.getRelease().isEmpty() ? "3 or earlier" : status.getRelease(),
-                    unused -> new ArrayList<>())
-                .add(node));
+    exam.statuses.forEach((node, status) ->
+        byRelease
+            .computeIfAbsent(
+                status.getRelease().isEmpty() ? "3 or earlier" : status.getRelease(),
+                unused -> new ArrayList<>())
+            .add(node));
     if (byRelease.size() > 1) {
       exam.add(
           WARNING,

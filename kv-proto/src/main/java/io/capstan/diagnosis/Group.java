@@ -22,11 +22,10 @@ record Group(String name, Shard placed, boolean serving, Map<String, ShardStatus
     List<Group> groups = new ArrayList<>();
     for (Shard shard : layout.shards()) {
       Map<String, ShardStatus> reports = new TreeMap<>(Words.NATURAL);
-      exam.statuses.forEach(
-          (node, status) ->
-              status.getShardsList().stream()
-                  .filter(each -> each.getShard() == shard.getId())
-                  .forEach(each -> reports.put(node, each)));
+      exam.statuses.forEach((node, status) ->
+          status.getShardsList().stream()
+              .filter(each -> each.getShard() == shard.getId())
+              .forEach(each -> reports.put(node, each)));
       groups.add(new Group(Words.shard(shard.getId()), shard, layout.isServing(shard), reports));
     }
     if (exam.cluster.getMetadataGroup().getReplicasCount() > 0) {

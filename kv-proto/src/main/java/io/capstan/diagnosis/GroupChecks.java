@@ -72,36 +72,33 @@ final class GroupChecks {
   private void stoppedReplicas() {
     for (String node : exam.statuses.keySet()) {
       byReason(group -> group.report(node).getFailure())
-          .forEach(
-              (reason, stopped) ->
-                  exam.add(
-                      CRITICAL,
-                      "replicas",
-                      "%s: the replica on node %s has stopped: %s."
-                          .formatted(names(stopped), node, reason),
-                      "Fix the cause, and the node reopens the replica. If it does not, run: kv admin rebuild "
-                          + node));
+          .forEach((reason, stopped) ->
+              exam.add(
+                  CRITICAL,
+                  "replicas",
+                  "%s: the replica on node %s has stopped: %s."
+                      .formatted(names(stopped), node, reason),
+                  "Fix the cause, and the node reopens the replica. If it does not, run: kv admin rebuild "
+                      + node));
       byReason(group -> group.report(node).getCopyFailure())
-          .forEach(
-              (reason, failed) ->
-                  exam.add(
-                      WARNING,
-                      "replicas",
-                      "%s: a snapshot transfer to node %s has failed: %s."
-                          .formatted(names(failed), node, reason),
-                      "Fix the cause. The node tries again automatically."));
+          .forEach((reason, failed) ->
+              exam.add(
+                  WARNING,
+                  "replicas",
+                  "%s: a snapshot transfer to node %s has failed: %s."
+                      .formatted(names(failed), node, reason),
+                  "Fix the cause. The node tries again automatically."));
     }
   }
 
   /** Reports the groups and slices that have lost replicas, and have none to spare. */
   private void majorities() {
     List<Group> critical =
-        where(
-            group ->
-                group.serving()
-                    && !group.leader().isEmpty()
-                    && spare(group) == 0
-                    && !missing(List.of(group)).isEmpty());
+        where(group ->
+            group.serving()
+                && !group.leader().isEmpty()
+                && spare(group) == 0
+                && !missing(List.of(group)).isEmpty());
     Set<String> missing = missing(critical);
     List<String> subjects = new ArrayList<>(critical.stream().map(Group::name).toList());
     List<Slice> lost = slices(spare -> spare < 0);
@@ -207,11 +204,10 @@ final class GroupChecks {
       return List.of();
     }
     return exam.cluster.getSliceReplicasList().stream()
-        .filter(
-            slice -> {
-              int missing = missingOf(List.of(slice)).size();
-              return missing > 0 && spare.test((slice.getReplicasCount() - 1) / 2 - missing);
-            })
+        .filter(slice -> {
+          int missing = missingOf(List.of(slice)).size();
+          return missing > 0 && spare.test((slice.getReplicasCount() - 1) / 2 - missing);
+        })
         .toList();
   }
 

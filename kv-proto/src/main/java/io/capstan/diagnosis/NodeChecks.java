@@ -24,13 +24,12 @@ final class NodeChecks {
         .map(Node::getId)
         .filter(id -> !exam.responds(id))
         .forEach(id -> silent(exam, id));
-    exam.statuses.forEach(
-        (id, status) -> {
-          readiness(exam, id, status);
-          disk(exam, id, status);
-          clock(exam, id, status.getClockAheadMillis());
-          certificate(exam, id, status.getCertificateExpiresMillis());
-        });
+    exam.statuses.forEach((id, status) -> {
+      readiness(exam, id, status);
+      disk(exam, id, status);
+      clock(exam, id, status.getClockAheadMillis());
+      certificate(exam, id, status.getCertificateExpiresMillis());
+    });
     hints(exam);
   }
 
@@ -129,18 +128,17 @@ final class NodeChecks {
     exam.statuses.values().stream()
         .flatMap(status -> status.getHintsList().stream())
         .forEach(hint -> byTarget.merge(hint.getNode(), hint.getRows(), Long::sum));
-    byTarget.forEach(
-        (node, rows) -> {
-          if (rows > HINTS_MAX) {
-            exam.add(
-                WARNING,
-                "hints",
-                "%s wait for hinted handoff to node %s."
-                    .formatted(Words.count(rows, "EVENTUAL write"), node),
-                exam.responds(node)
-                    ? "If the number does not fall, check the node's disk and its links."
-                    : "Start the node, or replace it.");
-          }
-        });
+    byTarget.forEach((node, rows) -> {
+      if (rows > HINTS_MAX) {
+        exam.add(
+            WARNING,
+            "hints",
+            "%s wait for hinted handoff to node %s."
+                .formatted(Words.count(rows, "EVENTUAL write"), node),
+            exam.responds(node)
+                ? "If the number does not fall, check the node's disk and its links."
+                : "Start the node, or replace it.");
+      }
+    });
   }
 }

@@ -55,9 +55,7 @@ public record Observations(
         .map(status -> status.getSilentMillisOrDefault(node, 0))
         .min(Long::compare)
         .filter(least -> least > 0)
-        .map(
-            least ->
-                "The nodes that respond have not heard from it for %s."
-                    .formatted(Words.millis(least)));
+        .map(least ->
+            "The nodes that respond have not heard from it for %s.".formatted(Words.millis(least)));
   }
 }

@@ -128,10 +128,9 @@ final class ResourceChecks {
               .formatted(Examination.nodes(earlier)));
     }
     List<String> starting =
-        exam.nodesWhere(
-            status ->
-                status.hasClockAheadMillis() // Samples were requested.
-                    && Examination.recentSamples(status).size() < SUSTAINED);
+        exam.nodesWhere(status ->
+            status.hasClockAheadMillis() // Samples were requested.
+                && Examination.recentSamples(status).size() < SUSTAINED);
     if (!starting.isEmpty()) {
       exam.notChecked.add(
           "CPU, memory, disk latency and links of %s, which started less than a minute ago."

@@ -96,11 +96,10 @@ final class SlowRequestChecks {
   private static String age(Examination exam, List<Slow> all) {
     long millis =
         all.stream()
-            .mapToLong(
-                slow ->
-                    exam.observed.nowMillis()
-                        + exam.status(slow.node()).getClockAheadMillis()
-                        - slow.request().getTimeMillis())
+            .mapToLong(slow ->
+                exam.observed.nowMillis()
+                    + exam.status(slow.node()).getClockAheadMillis()
+                    - slow.request().getTimeMillis())
             .min()
             .orElseThrow();
     return millis < PAST_MILLIS ? "" : " The latest ended %s ago.".formatted(Words.millis(millis));
@@ -137,11 +136,10 @@ final class SlowRequestChecks {
     return "the disk of "
         + Words.list(
             all.stream()
-                .flatMap(
-                    slow -> {
-                      List<String> named = awaited(exam, slow);
-                      return (named.isEmpty() ? List.of(slow.node()) : named).stream();
-                    })
+                .flatMap(slow -> {
+                  List<String> named = awaited(exam, slow);
+                  return (named.isEmpty() ? List.of(slow.node()) : named).stream();
+                })
                 .toList());
   }
 

@@ -157,12 +157,9 @@ final class UsageChecks {
     Map<Key, Long> rates = new HashMap<>();
     exam.statuses.values().stream()
         .flatMap(status -> status.getHotKeysList().stream())
-        .forEach(
-            hot ->
-                rates.merge(
-                    new Key(hot.getKeyspace(), hot.getKey()),
-                    hot.getRequestsPerSecond(),
-                    Long::sum));
+        .forEach(hot ->
+            rates.merge(
+                new Key(hot.getKeyspace(), hot.getKey()), hot.getRequestsPerSecond(), Long::sum));
     // The shards count only STRONG keyspaces, and the hot keys only the busiest keys.
     double total =
         Math.max(
@@ -174,15 +171,13 @@ final class UsageChecks {
     rates.entrySet().stream()
         .max(Map.Entry.comparingByValue())
         .filter(hottest -> hottest.getValue() >= Math.max(HOT_RATE, HOT_SHARE * total))
-        .ifPresent(
-            hottest ->
-                exam.add(
-                    NOTICE,
-                    "hot keys",
-                    "One key of keyspace %s gets %s per second."
-                        .formatted(
-                            hottest.getKey().keyspace(),
-                            Words.count(hottest.getValue(), "request")),
-                    "Spread its writes over several keys, or read it at a weaker level. See: kv admin hot"));
+        .ifPresent(hottest ->
+            exam.add(
+                NOTICE,
+                "hot keys",
+                "One key of keyspace %s gets %s per second."
+                    .formatted(
+                        hottest.getKey().keyspace(), Words.count(hottest.getValue(), "request")),
+                "Spread its writes over several keys, or read it at a weaker level. See: kv admin hot"));
   }
 }

@@ -352,15 +352,14 @@ public final class ChangeDispatcher {
       ReadChanges request,
       Consumer<ChangesResult> onPage,
       Consumer<Throwable> onFailure) {
-    afterUpdate(
-        () ->
-            Futures.onCompletion(
-                completedFuture(request).thenCompose(source::send),
-                (page, failure) ->
-                    update(
-                        failure == null
-                            ? () -> onPage.accept(page)
-                            : () -> onFailure.accept(failure))));
+    afterUpdate(() ->
+        Futures.onCompletion(
+            completedFuture(request).thenCompose(source::send),
+            (page, failure) ->
+                update(
+                    failure == null
+                        ? () -> onPage.accept(page)
+                        : () -> onFailure.accept(failure))));
   }
 
   /** Runs an update after a pause, unless the timers have shut down. */

@@ -17,11 +17,10 @@ final class ParkedReaders {
   private final RangeIndex<PendingPage> byKeys = new RangeIndex<>();
   private final Map<ChangeSource, Set<PendingPage>> bySource = new LinkedHashMap<>();
   private final NavigableSet<PendingPage> byDeadline =
-      new TreeSet<>(
-          (a, b) ->
-              a.deadlineNanos == b.deadlineNanos
-                  ? Long.compare(a.arrival(), b.arrival())
-                  : Long.signum(a.deadlineNanos - b.deadlineNanos));
+      new TreeSet<>((a, b) ->
+          a.deadlineNanos == b.deadlineNanos
+              ? Long.compare(a.arrival(), b.arrival())
+              : Long.signum(a.deadlineNanos - b.deadlineNanos));
 
   void add(PendingPage reader) {
     byKeys.add(reader.selection.keys(), reader);

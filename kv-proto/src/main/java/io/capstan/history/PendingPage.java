@@ -55,24 +55,22 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
 
   /** Ends the wait as soon as the page covers a committed revision, even if it has no changes. */
   public void completeAfterRevision(long revision) {
-    dispatcher.update(
-        () -> {
-          progressTarget = revision;
-          if (tail != null) {
-            tail.requestProgress(this);
-          }
-        });
+    dispatcher.update(() -> {
+      progressTarget = revision;
+      if (tail != null) {
+        tail.requestProgress(this);
+      }
+    });
   }
 
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
     boolean canceled = super.cancel(mayInterruptIfRunning);
-    dispatcher.update(
-        () -> {
-          if (tail != null) {
-            tail.unpark(this);
-          }
-        });
+    dispatcher.update(() -> {
+      if (tail != null) {
+        tail.unpark(this);
+      }
+    });
     return canceled;
   }
 
@@ -141,15 +139,14 @@ public final class PendingPage extends CompletableFuture<ChangesResult> {
   }
 
   void deliver(ChangesResult page) {
-    dispatcher.afterUpdate(
-        () -> {
-          try {
-            source.authorize();
-            complete(page);
-          } catch (RuntimeException refusal) {
-            completeExceptionally(refusal);
-          }
-        });
+    dispatcher.afterUpdate(() -> {
+      try {
+        source.authorize();
+        complete(page);
+      } catch (RuntimeException refusal) {
+        completeExceptionally(refusal);
+      }
+    });
   }
 
   /** Fails the read, unless a retry would lose the progress that the reader has not seen. */

@@ -52,10 +52,8 @@ public final class KeyspaceComparison {
     KeyspaceDefinition actual = KeyspaceDefinition.of(existing);
     return differences(requested, existing).stream()
         .map(Difference::option)
-        .anyMatch(
-            o ->
-                isWeaker(
-                    o, OptionValues.effective(o, actual), OptionValues.effective(o, requested)));
+        .anyMatch(o ->
+            isWeaker(o, OptionValues.effective(o, actual), OptionValues.effective(o, requested)));
   }
 
   /** Compares two different values. */
@@ -184,16 +182,15 @@ public final class KeyspaceComparison {
     }
     String listed =
         differences.stream()
-            .map(
-                d ->
-                    "%s is %s instead of %s%s"
-                        .formatted(
-                            d.option().flag(),
-                            d.existing(),
-                            d.requested(),
-                            d.alterable() || isConvertible(requested, existing)
-                                ? ""
-                                : " (not alterable)"))
+            .map(d ->
+                "%s is %s instead of %s%s"
+                    .formatted(
+                        d.option().flag(),
+                        d.existing(),
+                        d.requested(),
+                        d.alterable() || isConvertible(requested, existing)
+                            ? ""
+                            : " (not alterable)"))
             .collect(Collectors.joining(", "));
     return Optional.of(
         "keyspace '%s' already exists, but %s; change the specification, or %s"

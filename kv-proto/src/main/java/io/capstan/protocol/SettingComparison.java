@@ -59,12 +59,11 @@ public record SettingComparison(String name, Map<String, EffectiveSetting> byNod
   /** Compares the settings that the nodes report, by node id. The result is sorted by name. */
   public static List<SettingComparison> of(Map<String, List<EffectiveSetting>> reports) {
     Map<String, Map<String, EffectiveSetting>> byName = new TreeMap<>();
-    reports.forEach(
-        (node, settings) -> {
-          for (EffectiveSetting setting : settings) {
-            byName.computeIfAbsent(setting.getName(), name -> new TreeMap<>()).put(node, setting);
-          }
-        });
+    reports.forEach((node, settings) -> {
+      for (EffectiveSetting setting : settings) {
+        byName.computeIfAbsent(setting.getName(), name -> new TreeMap<>()).put(node, setting);
+      }
+    });
     return byName.entrySet().stream()
         .map(entry -> new SettingComparison(entry.getKey(), entry.getValue()))
         .toList();
@@ -114,9 +113,8 @@ public record SettingComparison(String name, Map<String, EffectiveSetting> byNod
 
   private List<Group> groupBy(Function<EffectiveSetting, String> value) {
     Map<String, List<String>> nodes = new LinkedHashMap<>();
-    byNode.forEach(
-        (node, setting) ->
-            nodes.computeIfAbsent(value.apply(setting), key -> new ArrayList<>()).add(node));
+    byNode.forEach((node, setting) ->
+        nodes.computeIfAbsent(value.apply(setting), key -> new ArrayList<>()).add(node));
     return nodes.entrySet().stream()
         .map(entry -> new Group(entry.getKey(), List.copyOf(entry.getValue())))
         .sorted(Comparator.comparingInt(group -> -group.nodes().size()))

@@ -36,14 +36,13 @@ public record RegionPair(
       String from = source.getKey();
       source
           .getValue()
-          .forEach(
-              (to, links) ->
-                  pairs.add(
-                      combine(
-                          from,
-                          to,
-                          links,
-                          reports.getOrDefault(to, Map.of()).getOrDefault(from, List.of()))));
+          .forEach((to, links) ->
+              pairs.add(
+                  combine(
+                      from,
+                      to,
+                      links,
+                      reports.getOrDefault(to, Map.of()).getOrDefault(from, List.of()))));
     }
     return pairs;
   }

@@ -128,11 +128,10 @@ public final class RegionalPlacement {
       }
     }
     quotas.keySet().removeIf(quota -> quota.replicas() == 0);
-    quotas.forEach(
-        (quota, ids) -> {
-          Iterator<PreferenceList> lists = planner.apply(quota, ids).iterator();
-          ids.forEach(id -> placed.get(id).addAll(lists.next().nodes()));
-        });
+    quotas.forEach((quota, ids) -> {
+      Iterator<PreferenceList> lists = planner.apply(quota, ids).iterator();
+      ids.forEach(id -> placed.get(id).addAll(lists.next().nodes()));
+    });
     return placed;
   }
 

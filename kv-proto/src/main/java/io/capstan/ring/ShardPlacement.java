@@ -140,19 +140,18 @@ public final class ShardPlacement {
     Map<String, Integer> regions = new HashMap<>();
     Map<String, Integer> zones = new HashMap<>();
     Map<String, MinCostFlow.Edge> edges = new LinkedHashMap<>();
-    vertexOfNode.forEach(
-        (member, vertex) -> {
-          if (eligible.test(member.id())) {
-            int parent =
-                quotas.isEmpty()
-                    ? shard
-                    : regions.computeIfAbsent(
-                        member.region(), name -> addRegion(shard, quotas.getOrDefault(name, 0)));
-            int zone = zones.computeIfAbsent(parent + "/" + member.zone(), name -> addZone(parent));
-            long cost = present.contains(member.id()) ? 0 : MOVE_COST;
-            edges.put(member.id(), flow.addEdge(zone, vertex, 1, cost, 0));
-          }
-        });
+    vertexOfNode.forEach((member, vertex) -> {
+      if (eligible.test(member.id())) {
+        int parent =
+            quotas.isEmpty()
+                ? shard
+                : regions.computeIfAbsent(
+                    member.region(), name -> addRegion(shard, quotas.getOrDefault(name, 0)));
+        int zone = zones.computeIfAbsent(parent + "/" + member.zone(), name -> addZone(parent));
+        long cost = present.contains(member.id()) ? 0 : MOVE_COST;
+        edges.put(member.id(), flow.addEdge(zone, vertex, 1, cost, 0));
+      }
+    });
     return edges;
   }
 

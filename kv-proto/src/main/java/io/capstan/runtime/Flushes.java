@@ -70,11 +70,10 @@ public final class Flushes {
 
   /** Works like {@link #after}, for a thread on which {@link #hereOr} must run nothing inline. */
   public static void afterWithoutInlining(Runnable series) {
-    after(
-        () -> {
-          OF_THREAD.get().tasks = TASKS_MAX;
-          series.run();
-        });
+    after(() -> {
+      OF_THREAD.get().tasks = TASKS_MAX;
+      series.run();
+    });
   }
 
   /** Runs the flushes that this thread's series has requested so far. */

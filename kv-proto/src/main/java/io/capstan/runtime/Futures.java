@@ -23,15 +23,14 @@ public final class Futures {
   public static <T extends @Nullable Object> void onCompletion(
       CompletionStage<T> stage, BiConsumer<? super T, @Nullable Throwable> callback) {
     var unused =
-        stage.handle(
-            (value, failure) -> {
-              try {
-                callback.accept(value, failure);
-              } catch (RuntimeException | Error e) {
-                report(e);
-              }
-              return null;
-            });
+        stage.handle((value, failure) -> {
+          try {
+            callback.accept(value, failure);
+          } catch (RuntimeException | Error e) {
+            report(e);
+          }
+          return null;
+        });
   }
 
   /**
@@ -59,13 +58,12 @@ public final class Futures {
   /** Lets {@code stage} run with nobody waiting, and reports any failure except cancellation. */
   public static void reportFailure(CompletionStage<?> stage) {
     var unused =
-        stage.handle(
-            (value, failure) -> {
-              if (failure != null && !(unwrap(failure) instanceof CancellationException)) {
-                report(unwrap(failure));
-              }
-              return null;
-            });
+        stage.handle((value, failure) -> {
+          if (failure != null && !(unwrap(failure) instanceof CancellationException)) {
+            report(unwrap(failure));
+          }
+          return null;
+        });
   }
 
   /**

@@ -55,11 +55,10 @@ record EvictionScope(Map<Integer, HybridTime> times) {
       return Map.of();
     }
     Map<Long, Long> groups = new TreeMap<>();
-    times.forEach(
-        (keyspace, time) ->
-            groups.put(
-                (LINEAGE_TAG << Integer.SIZE) | Integer.toUnsignedLong(keyspace),
-                INDEX_TAG + time.value()));
+    times.forEach((keyspace, time) ->
+        groups.put(
+            (LINEAGE_TAG << Integer.SIZE) | Integer.toUnsignedLong(keyspace),
+            INDEX_TAG + time.value()));
     return groups;
   }
 
@@ -68,9 +67,8 @@ record EvictionScope(Map<Integer, HybridTime> times) {
     return groups.size() + times.size() < SessionToken.GROUPS_MAX
         && groups.forgotten().orElse(0L) < INDEX_TAG
         && toGroups().entrySet().stream()
-            .allMatch(
-                each ->
-                    isEntry(each.getKey(), each.getValue()) && groups.get(each.getKey()) == null);
+            .allMatch(each ->
+                isEntry(each.getKey(), each.getValue()) && groups.get(each.getKey()) == null);
   }
 
   /**

@@ -21,12 +21,11 @@ final class UnsettledSplit {
     }
     exact.remove(ALL_KEYSPACES);
     Map<Integer, UnsettledFloors> floors = new HashMap<>();
-    exact.forEach(
-        (keyspace, stamps) ->
-            floors.put(
-                keyspace,
-                new UnsettledFloors(
-                    stamps, token.evicted().flatMap(all -> token.scope().bound(keyspace, all)))));
+    exact.forEach((keyspace, stamps) ->
+        floors.put(
+            keyspace,
+            new UnsettledFloors(
+                stamps, token.evicted().flatMap(all -> token.scope().bound(keyspace, all)))));
     return floors;
   }
 

@@ -96,13 +96,12 @@ record ObservedGroup(
   /** Returns the nodes of Raft peers. A peer whose disk no member has keeps its peer id. */
   private static List<String> nodes(Observation seen, List<String> peers) {
     return peers.stream()
-        .map(
-            peer ->
-                seen.cluster().getNodesList().stream()
-                    .filter(node -> peer.equals(node.getId() + "." + node.getIncarnation()))
-                    .map(Node::getId)
-                    .findFirst()
-                    .orElse(peer))
+        .map(peer ->
+            seen.cluster().getNodesList().stream()
+                .filter(node -> peer.equals(node.getId() + "." + node.getIncarnation()))
+                .map(Node::getId)
+                .findFirst()
+                .orElse(peer))
         .toList();
   }
 

@@ -31,14 +31,13 @@ record StopCheck(Observation seen, List<String> stopping) {
 
   /** Judges the stop. A voter must have applied what its leader had committed in {@code before}. */
   StopVerdict since(Observation before) {
-    return judge(
-        (group, leader) ->
-            group.replica(before, leader.getLeader()).stream()
-                .filter(earlier -> earlier.getTerm() == leader.getTerm())
-                .filter(earlier -> earlier.getLeader().equals(leader.getLeader()))
-                .findFirst()
-                .orElse(leader)
-                .getCommittedIndex());
+    return judge((group, leader) ->
+        group.replica(before, leader.getLeader()).stream()
+            .filter(earlier -> earlier.getTerm() == leader.getTerm())
+            .filter(earlier -> earlier.getLeader().equals(leader.getLeader()))
+            .findFirst()
+            .orElse(leader)
+            .getCommittedIndex());
   }
 
   /** Judges the stop as if no voter were behind. */

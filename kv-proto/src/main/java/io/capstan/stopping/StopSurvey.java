@@ -43,18 +43,17 @@ public record StopSurvey(
   public CompletionStage<StopVerdict> check(List<String> nodes) {
     List<String> stopping = nodes.stream().distinct().toList();
     return observe(stopping)
-        .thenCompose(
-            first -> {
-              var check = new StopCheck(first, stopping);
-              StopVerdict verdict = check.since(first);
-              // Under load, followers always trail a little, so they get time to catch up.
-              return verdict.equals(check.ignoringLag()) && !first.isOutdated()
-                  ? completedFuture(verdict)
-                  : timers
-                      .delay(LAG_MAX)
-                      .thenCompose(due -> observe(stopping))
-                      .thenApply(second -> new StopCheck(second, stopping).since(first));
-            });
+        .thenCompose(first -> {
+          var check = new StopCheck(first, stopping);
+          StopVerdict verdict = check.since(first);
+          // Under load, followers always trail a little, so they get time to catch up.
+          return verdict.equals(check.ignoringLag()) && !first.isOutdated()
+              ? completedFuture(verdict)
+              : timers
+                  .delay(LAG_MAX)
+                  .thenCompose(due -> observe(stopping))
+                  .thenApply(second -> new StopCheck(second, stopping).since(first));
+        });
   }
 
   /** Reads the metadata after the statuses, so that it is normally at least as recent. */

@@ -52,9 +52,8 @@ public final class CertificateChains {
       path.add(last);
       next =
           issuer(last, authorities)
-              .or(
-                  () ->
-                      authorities.contains(last) ? Optional.empty() : issuer(last, intermediates));
+              .or(() ->
+                  authorities.contains(last) ? Optional.empty() : issuer(last, intermediates));
     }
     return List.copyOf(path);
   }

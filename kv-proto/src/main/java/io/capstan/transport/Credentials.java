@@ -147,11 +147,8 @@ public final class Credentials {
           CertificateChains.usageProblem(chain[0], CertificateChains.Usage.SERVER).isPresent();
       return CertificateChains.dateProblem(path())
           .or(() -> CertificateChains.issuerProblem(path(), authorities))
-          .or(
-              () ->
-                  lacksUsage
-                      ? Optional.empty()
-                      : Optional.of(CertificateChains.invalid(chain[0], e)));
+          .or(() ->
+              lacksUsage ? Optional.empty() : Optional.of(CertificateChains.invalid(chain[0], e)));
     }
   }
 

@@ -61,13 +61,12 @@ public final class HttpProxy {
         .findFirst()
         .filter(
             name -> System.getProperty(PROPERTY, "").isEmpty() && selected(hostPort).isPresent())
-        .map(
-            name ->
-                "-D%s=%s, unless %s lists the nodes"
-                    .formatted(
-                        name,
-                        System.getProperty(name),
-                        name.startsWith("socks") ? "socksNonProxyHosts" : "http.nonProxyHosts"));
+        .map(name ->
+            "-D%s=%s, unless %s lists the nodes"
+                .formatted(
+                    name,
+                    System.getProperty(name),
+                    name.startsWith("socks") ? "socksNonProxyHosts" : "http.nonProxyHosts"));
   }
 
   /** Returns the proxy that the JVM selects for {@code host:port}, and that gRPC therefore uses. */

@@ -144,9 +144,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
         CertificateChains.path(leaf, chain.stream().limit(CHAIN_MAX).toList(), authorities);
     return CertificateChains.dateProblem(path)
         .map(Cause.DATES::rejection)
-        .or(
-            () ->
-                CertificateChains.issuerProblem(path, authorities).map(Cause.UNKNOWN_CA::rejection))
+        .or(() ->
+            CertificateChains.issuerProblem(path, authorities).map(Cause.UNKNOWN_CA::rejection))
         .or(() -> CertificateChains.usageProblem(leaf, usage).map(Cause.USAGE::rejection))
         .or(() -> hostProblem(CertificateNames.of(leaf), host).map(Cause.OTHER::rejection));
   }

@@ -66,10 +66,9 @@ public final class Revocations {
         .filter(each -> isListed(each, lists) && isListed(each, listsFor(each, known)))
         .filter(each -> CertificateChains.withAllIssuers(chain.get(0), known).contains(each))
         .findFirst()
-        .map(
-            revoked ->
-                "%s with serial number %X is revoked"
-                    .formatted(CertificateChains.name(revoked), revoked.getSerialNumber()));
+        .map(revoked ->
+            "%s with serial number %X is revoked"
+                .formatted(CertificateChains.name(revoked), revoked.getSerialNumber()));
   }
 
   /**

@@ -106,11 +106,10 @@ public final class SystemNameResolverProvider extends NameResolverProvider {
     public void refresh() {
       if (!busy) {
         busy = true;
-        blocking.execute(
-            () -> {
-              StatusOr<List<EquivalentAddressGroup>> found = find();
-              args.getSynchronizationContext().execute(() -> notifyListener(found));
-            });
+        blocking.execute(() -> {
+          StatusOr<List<EquivalentAddressGroup>> found = find();
+          args.getSynchronizationContext().execute(() -> notifyListener(found));
+        });
       }
     }
 

@@ -105,12 +105,11 @@ final class TunnelSocket extends AbstractChannel {
     private void whileOpen(Runnable task) {
       try {
         eventLoop()
-            .execute(
-                () -> {
-                  if (!closed) {
-                    task.run();
-                  }
-                });
+            .execute(() -> {
+              if (!closed) {
+                task.run();
+              }
+            });
       } catch (RejectedExecutionException stopped) {
         // The factory has closed all its channels.
       }

@@ -78,12 +78,11 @@ public record TagRewrite(int parts) {
 
   private static Tuple tuple(ByteString key) {
     Optional<Tuple> tuple = Tuple.parse(key);
-    return tuple.orElseThrow(
-        () ->
-            CapstanException.of(
-                Failure.INVALID_ARGUMENT,
-                "key %s is not a tuple, so it cannot get a hash tag; delete that row, or leave the keys as they are"
-                    .formatted(shown(key))));
+    return tuple.orElseThrow(() ->
+        CapstanException.of(
+            Failure.INVALID_ARGUMENT,
+            "key %s is not a tuple, so it cannot get a hash tag; delete that row, or leave the keys as they are"
+                .formatted(shown(key))));
   }
 
   private static String shown(ByteString key) {

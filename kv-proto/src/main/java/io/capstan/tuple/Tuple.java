@@ -107,9 +107,7 @@ public record Tuple(List<Object> components, int tagged) {
     }
     return ESCAPE
         .matcher(component)
-        .replaceAll(
-            escape ->
-                Matcher.quoteReplacement(
-                    Character.toString(HexFormat.fromHexDigits(escape.group(1)))));
+        .replaceAll(escape ->
+            Matcher.quoteReplacement(Character.toString(HexFormat.fromHexDigits(escape.group(1)))));
   }
 }

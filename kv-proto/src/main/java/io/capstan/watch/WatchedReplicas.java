@@ -21,11 +21,10 @@ public record WatchedReplicas(String region, Set<String> resumed) {
   /** Returns the replicas for a caller in {@code region}, which may be empty. */
   public static WatchedReplicas of(String region, List<Region> counts, WatchPosition from) {
     return counts.stream()
-            .anyMatch(
-                each ->
-                    each.getName().equals(region)
-                        && each.getReplicas() >= LOCAL_MIN
-                        && !each.getFilling())
+            .anyMatch(each ->
+                each.getName().equals(region)
+                    && each.getReplicas() >= LOCAL_MIN
+                    && !each.getFilling())
         ? new WatchedReplicas(region, Set.copyOf(from.getNodesMap().keySet()))
         : ALL;
   }

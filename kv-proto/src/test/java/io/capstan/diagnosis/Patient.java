@@ -101,11 +101,10 @@ final class Patient {
   }
 
   void loseLeaders() {
-    each(
-        node -> {
-          node.getMetadataBuilder().clearLeader();
-          node.getShardsBuilderList().forEach(ShardStatus.Builder::clearLeader);
-        });
+    each(node -> {
+      node.getMetadataBuilder().clearLeader();
+      node.getShardsBuilderList().forEach(ShardStatus.Builder::clearLeader);
+    });
   }
 
   /** Cuts the links from one node to others, in that direction. */

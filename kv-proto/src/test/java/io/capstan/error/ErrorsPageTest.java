@@ -50,7 +50,8 @@ class ErrorsPageTest {
 
       The attempt had no effect, and never will. These errors are not retryable: something must change first, usually the request.
 
-      %s""";
+      %s\
+      """;
 
   @Test
   void thePageMatchesTheFailureEnum() {

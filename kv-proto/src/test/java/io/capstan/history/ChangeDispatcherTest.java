@@ -65,11 +65,10 @@ class ChangeDispatcherTest {
     use(feed, ChangeDispatcher.LOCAL);
     List<PendingPage> idle =
         IntStream.range(0, 10_000)
-            .mapToObj(
-                i ->
-                    i % 2 == 0
-                        ? park("k" + i)
-                        : park(KeyRanges.prefix(copyFromUtf8("k" + i + "/")), log))
+            .mapToObj(i ->
+                i % 2 == 0
+                    ? park("k" + i)
+                    : park(KeyRanges.prefix(copyFromUtf8("k" + i + "/")), log))
             .toList();
     passSeconds(2);
     log.requests = 0;

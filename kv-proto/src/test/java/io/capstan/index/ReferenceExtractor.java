@@ -128,11 +128,10 @@ final class ReferenceExtractor {
   private static ByteString text(String text) {
     ByteString utf8 =
         text.codePoints()
-            .mapToObj(
-                c ->
-                    c >= 0xD800 && c <= 0xDFFF
-                        ? bytes(0xED, 0x80 | ((c >> 6) & 0x3F), 0x80 | (c & 0x3F))
-                        : ByteString.copyFrom(Character.toString(c), UTF_8))
+            .mapToObj(c ->
+                c >= 0xD800 && c <= 0xDFFF
+                    ? bytes(0xED, 0x80 | ((c >> 6) & 0x3F), 0x80 | (c & 0x3F))
+                    : ByteString.copyFrom(Character.toString(c), UTF_8))
             .reduce(ByteString.EMPTY, ByteString::concat);
     ByteString encoded = bytes(0x30);
     for (byte each : TimeText.normalize(utf8.toByteArray())) {

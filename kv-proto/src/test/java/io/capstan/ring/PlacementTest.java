@@ -155,14 +155,13 @@ class PlacementTest {
   private static void checkBound(List<Member> members, int shards, long seed) {
     Map<String, Integer> loads = loads(Placement.compute(members, shards, 3, seed));
     Placement.loadBounds(members, shards, 3)
-        .forEach(
-            (member, bound) ->
-                assertTrue(
-                    loads.getOrDefault(member.id(), 0) <= bound,
-                    () ->
-                        String.format(
-                            "seed %d, %d shards: %s holds %d, bound %d; %s",
-                            seed, shards, member, loads.get(member.id()), bound, members)));
+        .forEach((member, bound) ->
+            assertTrue(
+                loads.getOrDefault(member.id(), 0) <= bound,
+                () ->
+                    String.format(
+                        "seed %d, %d shards: %s holds %d, bound %d; %s",
+                        seed, shards, member, loads.get(member.id()), bound, members)));
   }
 
   private static List<Member> equal(int nodes, IntFunction<String> zone) {

@@ -25,11 +25,10 @@ class RegionalPlacementTest {
             Rebalance.plan(MEMBERS, crowded, 4).placement(),
             ShardPlacement.place(MEMBERS, crowded, List.of(), 4))
         .flatMap(List::stream)
-        .forEach(
-            list ->
-                assertEquals(
-                    List.of("ea", "eb", "ua", "ub"),
-                    list.nodes().stream().map(id -> id.substring(0, 2)).sorted().toList()));
+        .forEach(list ->
+            assertEquals(
+                List.of("ea", "eb", "ua", "ub"),
+                list.nodes().stream().map(id -> id.substring(0, 2)).sorted().toList()));
   }
 
   @Test

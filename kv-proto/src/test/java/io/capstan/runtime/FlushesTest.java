@@ -21,23 +21,21 @@ final class FlushesTest {
 
   @Test
   void eachFlushRunsOnceWhenTheOutermostSeriesHasEnded() {
-    Flushes.after(
-        () -> {
-          Flushes.soon(first);
-          Flushes.after(() -> Flushes.soon(second));
-          Flushes.soon(first);
-          done.add("series");
-        });
+    Flushes.after(() -> {
+      Flushes.soon(first);
+      Flushes.after(() -> Flushes.soon(second));
+      Flushes.soon(first);
+      done.add("series");
+    });
     assertEquals(List.of("series", "first", "second"), done);
   }
 
   @Test
   void aFlushThatHasRunCanBeAskedForAgain() {
-    Flushes.after(
-        () -> {
-          Flushes.soon(first);
-          Flushes.soon(() -> Flushes.soon(first));
-        });
+    Flushes.after(() -> {
+      Flushes.soon(first);
+      Flushes.soon(() -> Flushes.soon(first));
+    });
     Flushes.after(() -> Flushes.soon(first));
     assertEquals(List.of("first", "first", "first"), done);
   }

@@ -82,16 +82,15 @@ class TimersTest {
     var reported = new CompletableFuture<Throwable>();
     var bug = new IllegalStateException("bug");
     try {
-      scheduler.execute(
-          () -> {
-            Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> reported.complete(e));
-            timers.schedule(Duration.ZERO, () -> reported.cancel(false)).cancel();
-            timers.schedule(
-                Duration.ZERO,
-                () -> {
-                  throw bug;
-                });
-          });
+      scheduler.execute(() -> {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> reported.complete(e));
+        timers.schedule(Duration.ZERO, () -> reported.cancel(false)).cancel();
+        timers.schedule(
+            Duration.ZERO,
+            () -> {
+              throw bug;
+            });
+      });
 
       assertSame(bug, reported.get());
     } finally {

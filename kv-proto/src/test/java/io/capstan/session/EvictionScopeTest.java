@@ -96,15 +96,14 @@ class EvictionScopeTest {
   }
 
   private static void assertCovers(SessionToken token, Map<KeyId, Stamp> seen, String what) {
-    seen.forEach(
-        (key, stamp) -> {
-          Stamp floor =
-              token
-                  .exact(key.incarnation(), key.keyHash())
-                  .or(() -> token.evictedIn(key.incarnation()))
-                  .orElseThrow();
-          assertTrue(floor.compareTo(stamp) >= 0, what);
-        });
+    seen.forEach((key, stamp) -> {
+      Stamp floor =
+          token
+              .exact(key.incarnation(), key.keyHash())
+              .or(() -> token.evictedIn(key.incarnation()))
+              .orElseThrow();
+      assertTrue(floor.compareTo(stamp) >= 0, what);
+    });
   }
 
   private static Stamp later(Stamp a, Stamp b) {

@@ -117,15 +117,13 @@ class SessionMergeTest {
       SessionToken token = tokens.get(at);
       groups
           .get(at)
-          .forEach(
-              (group, index) ->
-                  assertTrue(token.strongFloor(group) >= index, "seed " + seed + ", " + group));
+          .forEach((group, index) ->
+              assertTrue(token.strongFloor(group) >= index, "seed " + seed + ", " + group));
       keys.get(at)
-          .forEach(
-              (key, stamp) -> {
-                Stamp floor = token.exact(1, key.keyHash()).or(token::evicted).orElseThrow();
-                assertTrue(floor.compareTo(stamp) >= 0, "seed " + seed + ", " + key);
-              });
+          .forEach((key, stamp) -> {
+            Stamp floor = token.exact(1, key.keyHash()).or(token::evicted).orElseThrow();
+            assertTrue(floor.compareTo(stamp) >= 0, "seed " + seed + ", " + key);
+          });
     }
 
     private static Stamp later(Stamp a, Stamp b) {

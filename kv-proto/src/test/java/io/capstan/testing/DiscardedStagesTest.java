@@ -27,10 +27,9 @@ class DiscardedStagesTest {
       var unused =
           future
               .thenApply(text -> text + ");" + ')')
-              .whenComplete(
-                  (text, failure) -> {
-                    var unusedNested = future.thenRun(() -> {});
-                  });
+              .whenComplete((text, failure) -> {
+                var unusedNested = future.thenRun(() -> {});
+              });
     }
   }
 }

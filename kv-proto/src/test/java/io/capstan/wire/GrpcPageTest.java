@@ -65,11 +65,11 @@ class GrpcPageTest {
 
     String introduction() {
       return """
-          # Messages of %s.proto
+      # Messages of %s.proto
 
-          %s The [gRPC reference](../grpc.md) lists the methods that use these messages. Each field is shown with its number and type.
+      %s The [gRPC reference](../grpc.md) lists the methods that use these messages. Each field is shown with its number and type.
 
-          """
+      """
           .formatted(name, contents);
     }
   }

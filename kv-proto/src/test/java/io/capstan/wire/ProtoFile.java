@@ -175,22 +175,19 @@ final class ProtoFile {
   /** Converts a comment's paragraphs. An indented one keeps its layout. */
   private String blocks(String comment) {
     return Stream.of(comment.split("\n\n", -1))
-        .map(
-            block ->
-                block.startsWith("   ")
-                    ? Markdown.verbatim(block.stripTrailing().stripIndent())
-                    : paragraph(text(block)))
+        .map(block ->
+            block.startsWith("   ")
+                ? Markdown.verbatim(block.stripTrailing().stripIndent())
+                : paragraph(text(block)))
         .collect(joining());
   }
 
   private String text(String comment) {
     return CITED_PAGE
         .matcher(Markdown.text(comment))
-        .replaceAll(
-            cited ->
-                "[$0](%s../%s)"
-                    .formatted(
-                        toReference, cited.group(1) == null ? "internals/protocols/$2" : "$1"));
+        .replaceAll(cited ->
+            "[$0](%s../%s)"
+                .formatted(toReference, cited.group(1) == null ? "internals/protocols/$2" : "$1"));
   }
 
   /** Joins the Markdown of definitions, which are the field {@code number} of their parent. */
@@ -200,11 +197,9 @@ final class ProtoFile {
       int number,
       BiFunction<T, List<Integer>, String> markdown) {
     return IntStream.range(0, definitions.size())
-        .mapToObj(
-            i ->
-                markdown.apply(
-                    definitions.get(i),
-                    Stream.concat(parent.stream(), Stream.of(number, i)).toList()))
+        .mapToObj(i ->
+            markdown.apply(
+                definitions.get(i), Stream.concat(parent.stream(), Stream.of(number, i)).toList()))
         .collect(joining());
   }
 }

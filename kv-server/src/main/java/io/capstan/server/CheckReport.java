@@ -26,12 +26,11 @@ record CheckReport(
 
   /** Returns the whole report as one line of JSON. */
   String json() {
-    return JsonWriter.text(
-        json ->
-            json.field("valid", failure.isEmpty())
-                .optional("error", failure.map(StartupFailure::message).orElse(null))
-                .array("warnings", warnings)
-                .object("settings", this::writeSettings));
+    return JsonWriter.text(json ->
+        json.field("valid", failure.isEmpty())
+            .optional("error", failure.map(StartupFailure::message).orElse(null))
+            .array("warnings", warnings)
+            .object("settings", this::writeSettings));
   }
 
   private void writeSettings(JsonWriter json) {

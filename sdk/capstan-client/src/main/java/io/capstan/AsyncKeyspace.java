@@ -125,13 +125,12 @@ public final class AsyncKeyspace<K, V> {
         key,
         sender -> row(sender, key),
         row ->
-            row.map(
-                found ->
-                    new Entry<>(
-                        key,
-                        value(key, found.bytes()),
-                        new Version(found.version()),
-                        found.expiresAt())));
+            row.map(found ->
+                new Entry<>(
+                    key,
+                    value(key, found.bytes()),
+                    new Version(found.version()),
+                    found.expiresAt())));
   }
 
   /**

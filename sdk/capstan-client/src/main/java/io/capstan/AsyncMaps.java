@@ -54,11 +54,9 @@ public final class AsyncMaps<K, F, V> extends CrdtView<AsyncMaps<K, F, V>> {
 
   private Map<F, V> decoded(K key, Map<ByteString, Value> found) {
     Map<F, V> map = new LinkedHashMap<>();
-    found.forEach(
-        (field, value) ->
-            map.put(
-                rows.decoded(fields, field.toByteArray(), "a field"),
-                rows.value(key, value.bytes())));
+    found.forEach((field, value) ->
+        map.put(
+            rows.decoded(fields, field.toByteArray(), "a field"), rows.value(key, value.bytes())));
     return map;
   }
 

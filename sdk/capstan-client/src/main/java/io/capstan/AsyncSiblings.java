@@ -104,11 +104,10 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
       K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
     UpdateTurns.Turn turn = newTurn();
     return readInTurn(key, turn)
-        .thenCompose(
-            read -> {
-              Optional<V> changed = change.apply(resolved(read.values()));
-              return replace(key, changed, read.seen(), ttl).thenApply(written -> changed);
-            })
+        .thenCompose(read -> {
+          Optional<V> changed = change.apply(resolved(read.values()));
+          return replace(key, changed, read.seen(), ttl).thenApply(written -> changed);
+        })
         .whenComplete((changed, failure) -> turn.end())
         .copy(); // canceling the copy does not strand the turn
   }

@@ -210,9 +210,8 @@ public final class Batch<K, V> {
                     deadline,
                     raw -> raw.batchWrite(writes.stream().map(Supplier::get).toList()),
                     this::adoptEncodings)
-                .thenApply(
-                    outcome ->
-                        new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
+                .thenApply(outcome ->
+                    new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
   }
 
   /** Reads the compared rows of a failed batch, whose outcome does not include them. */

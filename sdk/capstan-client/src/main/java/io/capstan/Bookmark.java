@@ -23,11 +23,10 @@ public final class Bookmark {
   public static Bookmark parse(String text) {
     return new Bookmark(
         WatchPositions.parse(text)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        KeyText.printed(text)
-                            + " is not a valid bookmark; pass the whole text that a watch returned")));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    KeyText.printed(text)
+                        + " is not a valid bookmark; pass the whole text that a watch returned")));
   }
 
   /**

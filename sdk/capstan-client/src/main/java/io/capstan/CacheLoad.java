@@ -70,11 +70,10 @@ final class CacheLoad<K, V> {
 
   CompletableFuture<V> runAsync(Function<? super K, ? extends CompletionStage<V>> loader) {
     return lookUp(rows.caller())
-        .thenCompose(
-            cached ->
-                cached.isPresent()
-                    ? CompletableFuture.completedFuture(cached.get())
-                    : load(loader).thenCompose(this::storeAsync))
+        .thenCompose(cached ->
+            cached.isPresent()
+                ? CompletableFuture.completedFuture(cached.get())
+                : load(loader).thenCompose(this::storeAsync))
         .whenComplete((value, failure) -> finish())
         .copy(); // canceling the copy does not strand the waiters
   }
@@ -108,11 +107,10 @@ final class CacheLoad<K, V> {
   private CompletionStage<Optional<byte[]>> reread(
       Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
     return get(extended || awaited.isEmpty() ? sender : sender.within(deadline), row)
-        .exceptionallyCompose(
-            thrown ->
-                isTransient(Failures.translate(thrown, "get"))
-                    ? CompletableFuture.completedStage(Optional.empty())
-                    : CompletableFuture.failedStage(thrown))
+        .exceptionallyCompose(thrown ->
+            isTransient(Failures.translate(thrown, "get"))
+                ? CompletableFuture.completedStage(Optional.empty())
+                : CompletableFuture.failedStage(thrown))
         .thenCompose(found -> orMissed(found.or(() -> adopt(awaited)), sender, row));
   }
 
@@ -172,26 +170,24 @@ final class CacheLoad<K, V> {
         .keyspace()
         .put(flight.row.key().toByteArray(), value, ttl)
         .thenApply(sender::answered)
-        .whenComplete(
-            (put, thrown) -> {
-              if (thrown == null || isTransient(Failures.translate(thrown, "put"))) {
-                long validAt = thrown == null && !put.superseded() ? sent : flight.started;
-                loaded = Optional.of(new Loads.Loaded(copy, validAt, sender.sharing().session()));
-              }
-            });
+        .whenComplete((put, thrown) -> {
+          if (thrown == null || isTransient(Failures.translate(thrown, "put"))) {
+            long validAt = thrown == null && !put.superseded() ? sent : flight.started;
+            loaded = Optional.of(new Loads.Loaded(copy, validAt, sender.sharing().session()));
+          }
+        });
   }
 
   private CompletionStage<V> storeAsync(V value) {
     return store(rows.caller(), value)
-        .handle(
-            (put, failure) -> {
-              if (failure instanceof CapstanException notCached && isTransient(failure)) {
-                notCached.pendingWrite().ifPresent(PendingWrite::forget);
-              } else if (failure != null) {
-                throw new CompletionException(failure);
-              }
-              return value;
-            });
+        .handle((put, failure) -> {
+          if (failure instanceof CapstanException notCached && isTransient(failure)) {
+            notCached.pendingWrite().ifPresent(PendingWrite::forget);
+          } else if (failure != null) {
+            throw new CompletionException(failure);
+          }
+          return value;
+        });
   }
 
   /** Returns true for a failure that at worst makes a call load the value again. */

@@ -91,23 +91,20 @@ public final class Hold implements AutoCloseable {
     lease.onEnd(() -> turn.completeExceptionally(leaseEnded()));
     // Start the timeout after the first check, so that a free lock is always acquired.
     Futures.reportFailure(
-        checked.thenRun(
-            () ->
-                Futures.ignoreFailure(
-                    Timers.pooled()
-                        .failAfter(Duration.ofNanos(endNanos - Ticker.system().nanos()), turn))));
+        checked.thenRun(() ->
+            Futures.ignoreFailure(
+                Timers.pooled()
+                    .failAfter(Duration.ofNanos(endNanos - Ticker.system().nanos()), turn))));
     return RawFailures.repeatable(turn)
-        .thenApply(
-            members ->
-                Optional.of(new Hold(recipe, lease, members.first().orElseThrow().getCreated())))
-        .exceptionallyCompose(
-            failure ->
-                Futures.unwrap(failure) instanceof TimeoutException
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(
-                        RawFailures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)
-                            ? leaseEnded()
-                            : failure));
+        .thenApply(members ->
+            Optional.of(new Hold(recipe, lease, members.first().orElseThrow().getCreated())))
+        .exceptionallyCompose(failure ->
+            Futures.unwrap(failure) instanceof TimeoutException
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(
+                    RawFailures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)
+                        ? leaseEnded()
+                        : failure));
   }
 
   private static RuntimeException leaseEnded() {

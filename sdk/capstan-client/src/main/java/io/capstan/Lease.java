@@ -84,9 +84,8 @@ public final class Lease implements AutoCloseable {
       ShardHistory shard, Callbacks callbacks, Duration ttl) {
     long sent = Ticker.system().nanos();
     return RawFailures.repeatable(shard.grant(0, ttl))
-        .thenApply(
-            granted ->
-                new Lease(shard, callbacks, granted.getLease().getLease().getId(), ttl, sent));
+        .thenApply(granted ->
+            new Lease(shard, callbacks, granted.getLease().getLease().getId(), ttl, sent));
   }
 
   /** Returns the lease id, as reported by {@link Revision#lease}. */

@@ -53,11 +53,10 @@ final class ManyRows {
     }
     int end = Math.min(keys.size(), found.size() + CHUNK_SIZE);
     return readChunk(caller, keys.subList(found.size(), end))
-        .thenCompose(
-            rows -> {
-              found.addAll(rows);
-              return get(caller, keys, found);
-            });
+        .thenCompose(rows -> {
+          found.addAll(rows);
+          return get(caller, keys, found);
+        });
   }
 
   /** Reads one chunk, splitting it in half if its rows do not fit in one response. */
@@ -67,12 +66,10 @@ final class ManyRows {
         .keyspace()
         .batchGet(keys)
         .thenApply(caller::answered)
-        .exceptionallyCompose(
-            thrown ->
-                keys.size() > 1
-                        && RawFailures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)
-                    ? readInHalves(caller, keys)
-                    : CompletableFuture.failedStage(thrown));
+        .exceptionallyCompose(thrown ->
+            keys.size() > 1 && RawFailures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)
+                ? readInHalves(caller, keys)
+                : CompletableFuture.failedStage(thrown));
   }
 
   private static CompletionStage<List<Optional<Value>>> readInHalves(
@@ -162,12 +159,11 @@ final class ManyRows {
   static CompletionStage<RangeDeletion> delete(Caller caller, RangeDeletion deletion) {
     return deletion
         .nextStep()
-        .thenCompose(
-            progress -> {
-              caller.notifyListener(progress.receipts());
-              return progress.isDone()
-                  ? CompletableFuture.completedStage(deletion)
-                  : delete(caller, deletion);
-            });
+        .thenCompose(progress -> {
+          caller.notifyListener(progress.receipts());
+          return progress.isDone()
+              ? CompletableFuture.completedStage(deletion)
+              : delete(caller, deletion);
+        });
   }
 }

@@ -180,12 +180,11 @@ public final class NamedConsumer<K, V> {
    * @throws RefusedException if the consumer does not exist, or needs a {@link #reset}
    */
   public Duration lag() {
-    return call(
-        () -> {
-          ConsumerState state =
-              settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
-          return settings.feed(state.record()).lag(state.bookmark());
-        });
+    return call(() -> {
+      ConsumerState state =
+          settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
+      return settings.feed(state.record()).lag(state.bookmark());
+    });
   }
 
   /**
@@ -194,12 +193,11 @@ public final class NamedConsumer<K, V> {
    */
   public void reset() {
     var unused =
-        call(
-            () -> {
-              ensureStore();
-              settings.store().reset(settings.id(), settings.keys(), settings.start());
-              return true;
-            });
+        call(() -> {
+          ensureStore();
+          settings.store().reset(settings.id(), settings.keys(), settings.start());
+          return true;
+        });
   }
 
   /** Deletes the consumer, which stops its instances. Returns false if it did not exist. */
@@ -208,25 +206,24 @@ public final class NamedConsumer<K, V> {
   }
 
   private ConsumerHandle start(ConsumerDelivery delivery) {
-    return call(
-        () -> {
-          if (settings.previous()) {
-            ConsumerFeed.requirePrevious(settings.client(), settings.id());
-          }
-          ensureStore();
-          settings.deadLetters().ifPresent(letters -> ensureDeadLetters(letters.keyspace()));
-          settings.store().create(settings.id(), settings.keys(), settings.start());
-          ConsumerState state =
-              settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
-          if (!state.record().getKeys().equals(settings.keys())) {
-            throw ConsumerSettings.otherKeys();
-          }
-          ConsumerFeed feed = settings.feed(state.record());
-          var unused = feed.lag(state.bookmark()); // fails after a gap
-          ConsumerInstance instance = newInstance(delivery, feed.clock());
-          instance.start();
-          return new ConsumerHandle(instance);
-        });
+    return call(() -> {
+      if (settings.previous()) {
+        ConsumerFeed.requirePrevious(settings.client(), settings.id());
+      }
+      ensureStore();
+      settings.deadLetters().ifPresent(letters -> ensureDeadLetters(letters.keyspace()));
+      settings.store().create(settings.id(), settings.keys(), settings.start());
+      ConsumerState state =
+          settings.store().read(settings.id()).orElseThrow(ConsumerSettings::absent);
+      if (!state.record().getKeys().equals(settings.keys())) {
+        throw ConsumerSettings.otherKeys();
+      }
+      ConsumerFeed feed = settings.feed(state.record());
+      var unused = feed.lag(state.bookmark()); // fails after a gap
+      ConsumerInstance instance = newInstance(delivery, feed.clock());
+      instance.start();
+      return new ConsumerHandle(instance);
+    });
   }
 
   private ConsumerInstance newInstance(ConsumerDelivery delivery, InstantSource clock) {

@@ -28,10 +28,9 @@ final class OrderedCodec<T> implements Codec<T> {
     String text = TextCodec.UTF_8.decode(bytes);
     return encoding
         .parse(text)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "'%s' is not an ordered %s; read it with the codec that wrote it"
-                        .formatted(KeyText.printed(text), encoding.type().getSimpleName())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "'%s' is not an ordered %s; read it with the codec that wrote it"
+                    .formatted(KeyText.printed(text), encoding.type().getSimpleName())));
   }
 }

@@ -93,12 +93,11 @@ public final class PendingWrite {
         limit ->
             result
                 .<WriteOutcome>thenApply(WriteOutcome::answered)
-                .exceptionallyCompose(
-                    failure ->
-                        handleIn(failure)
-                            .<CompletableFuture<WriteOutcome>>map(
-                                own -> own.call(limit, answer -> answer, Runnable::run))
-                            .orElseGet(() -> CompletableFuture.failedFuture(failure))));
+                .exceptionallyCompose(failure ->
+                    handleIn(failure)
+                        .<CompletableFuture<WriteOutcome>>map(
+                            own -> own.call(limit, answer -> answer, Runnable::run))
+                        .orElseGet(() -> CompletableFuture.failedFuture(failure))));
   }
 
   /** Returns the handle of a write that ended with an unknown outcome. */

@@ -29,18 +29,17 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
   static <K> PutAllResult<K> of(Map<K, CompletableFuture<Version>> puts) {
     Map<K, Version> written = new LinkedHashMap<>();
     Map<K, CapstanException> failed = new LinkedHashMap<>();
-    puts.forEach(
-        (key, put) -> {
-          try {
-            written.put(key, put.join());
-          } catch (RuntimeException e) {
-            if (Futures.unwrap(e) instanceof CapstanException failure) {
-              failed.put(key, failure);
-            } else {
-              throw e;
-            }
-          }
-        });
+    puts.forEach((key, put) -> {
+      try {
+        written.put(key, put.join());
+      } catch (RuntimeException e) {
+        if (Futures.unwrap(e) instanceof CapstanException failure) {
+          failed.put(key, failure);
+        } else {
+          throw e;
+        }
+      }
+    });
     return new PutAllResult<>(written, failed);
   }
 

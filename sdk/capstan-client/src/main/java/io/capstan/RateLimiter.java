@@ -115,11 +115,10 @@ public final class RateLimiter {
       byte[] key = recipe.key("/buckets").toByteArray();
       return new ReadModifyWrite(sender, key, deadline, ReadModifyWrite.Kind.RECIPE, this)
           .run()
-          .thenApply(
-              before ->
-                  waitNanos == 0
-                      ? Optional.empty()
-                      : Optional.of(Duration.ofMillis((waitNanos + 999_999) / 1_000_000)));
+          .thenApply(before ->
+              waitNanos == 0
+                  ? Optional.empty()
+                  : Optional.of(Duration.ofMillis((waitNanos + 999_999) / 1_000_000)));
     }
 
     /** Reads the row of releases up to 4, if the limiter has no newer one. */

@@ -91,10 +91,9 @@ record Recipe(Caller caller, String name, String kind) {
             .setWaitMillis(
                 (int) Math.max(1, Math.min(1_000, TimeUnit.NANOSECONDS.toMillis(nanosMax))));
     request.getFromBuilder().setRevision(revision + 1);
-    awaitUnreported(
-        shard ->
-            RawFailures.unless(
-                io.capstan.error.Failure.REVISION_COMPACTED, shard.changes(request.build())));
+    awaitUnreported(shard ->
+        RawFailures.unless(
+            io.capstan.error.Failure.REVISION_COMPACTED, shard.changes(request.build())));
   }
 
   /** Blocks for a wait, which the listener must not count as a slow request. */

@@ -47,15 +47,14 @@ record RowLock(Recipe recipe, LockRows rows) {
     var keyspace = recipe.caller().keyspace();
     return keyspace
         .described()
-        .thenCompose(
-            cached ->
-                cached.isEmpty() || cached.get().getMode() != Mode.MODE_EVENTUAL
-                    ? CompletableFuture.completedStage(cached)
-                    : keyspace
-                        .boundTo(cached.get().getIncarnation())
-                        .get(recipe.key().toByteArray())
-                        .handle((row, failure) -> true)
-                        .thenCompose(asked -> keyspace.described()));
+        .thenCompose(cached ->
+            cached.isEmpty() || cached.get().getMode() != Mode.MODE_EVENTUAL
+                ? CompletableFuture.completedStage(cached)
+                : keyspace
+                    .boundTo(cached.get().getIncarnation())
+                    .get(recipe.key().toByteArray())
+                    .handle((row, failure) -> true)
+                    .thenCompose(asked -> keyspace.described()));
   }
 
   private static Optional<RowLock> of(Recipe recipe, Optional<io.capstan.v1.Keyspace> described) {

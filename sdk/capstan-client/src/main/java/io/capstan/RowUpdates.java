@@ -95,12 +95,11 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
     return answer
         .thenApply(caller::answered)
         .thenApply(WriteResult.GetAndSet::oldValue)
-        .exceptionallyCompose(
-            thrown ->
-                RawFailures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
-                    ? exchange(row, deadline, ifTooLarge)
-                        .thenApply(old -> old.map(ByteString::toByteArray))
-                    : CompletableFuture.failedStage(thrown))
+        .exceptionallyCompose(thrown ->
+            RawFailures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
+                ? exchange(row, deadline, ifTooLarge)
+                    .thenApply(old -> old.map(ByteString::toByteArray))
+                : CompletableFuture.failedStage(thrown))
         .thenApplyAsync(old -> old.map(bytes -> rows.value(key, bytes)), caller.callbacks());
   }
 

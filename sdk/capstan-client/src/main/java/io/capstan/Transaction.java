@@ -223,11 +223,8 @@ public final class Transaction<K, V> {
         key,
         sender ->
             shard(sender, key)
-                .thenCompose(
-                    shard ->
-                        shard
-                            .transact(transaction)
-                            .thenCompose(done -> result(sender, shard, done))));
+                .thenCompose(shard ->
+                    shard.transact(transaction).thenCompose(done -> result(sender, shard, done))));
   }
 
   /**
@@ -268,13 +265,12 @@ public final class Transaction<K, V> {
     return read.thenApplyAsync(
             all -> rows.stream().map(row -> Revision.of(row, keyspace)).toList(),
             sender.callbacks())
-        .handle(
-            (found, failure) -> {
-              if (failure != null) {
-                throw readsFailed(Futures.unwrap(failure).toString());
-              }
-              return new Result<>(steps.getSucceeded(), done.getRevision(), found);
-            });
+        .handle((found, failure) -> {
+          if (failure != null) {
+            throw readsFailed(Futures.unwrap(failure).toString());
+          }
+          return new Result<>(steps.getSucceeded(), done.getRevision(), found);
+        });
   }
 
   private static RuntimeException readsFailed(String reason) {

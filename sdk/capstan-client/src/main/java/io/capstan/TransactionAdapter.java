@@ -60,18 +60,17 @@ final class TransactionAdapter {
 
   /** Adds a hold's check to the commit. A failure to do so prevents the commit. */
   void require(Hold hold, Requirer raw) {
-    essential(
-        () -> {
-          runner.admit(hold);
-          RowHold held = hold.rows();
-          if (held.isReleased()) {
-            throw hold.lost();
-          }
-          LockRows rows = held.rows();
-          raw.require(
-              rows.keyspace(), rows.incarnation(), rows.holderKey(), held.version(), hold::lost);
-          required.add(hold);
-        });
+    essential(() -> {
+      runner.admit(hold);
+      RowHold held = hold.rows();
+      if (held.isReleased()) {
+        throw hold.lost();
+      }
+      LockRows rows = held.rows();
+      raw.require(
+          rows.keyspace(), rows.incarnation(), rows.holderKey(), held.version(), hold::lost);
+      required.add(hold);
+    });
   }
 
   /**
@@ -93,12 +92,11 @@ final class TransactionAdapter {
     return hold.rows()
         .isCurrent()
         .exceptionally(unreachable -> true) // the next transaction finds out
-        .thenAccept(
-            current -> {
-              if (!current) {
-                throw hold.lost();
-              }
-            })
+        .thenAccept(current -> {
+          if (!current) {
+            throw hold.lost();
+          }
+        })
         .toCompletableFuture();
   }
 

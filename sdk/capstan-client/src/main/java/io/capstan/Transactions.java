@@ -79,11 +79,10 @@ public final class Transactions {
    */
   public void run(Consumer<TransactionContext> body) {
     var unused =
-        call(
-            tx -> {
-              body.accept(tx);
-              return true;
-            });
+        call(tx -> {
+          body.accept(tx);
+          return true;
+        });
   }
 
   /** Like {@link #run}, but returns the result of the attempt that committed. */
@@ -107,13 +106,12 @@ public final class Transactions {
     AtomicReference<TransactionAdapter> latest =
         new AtomicReference<>(new TransactionAdapter(this));
     try {
-      return traced.call(
-          tx -> {
-            TransactionAdapter adapter = new TransactionAdapter(this);
-            latest.set(adapter);
-            return adapter.complete(
-                guard.runBody(() -> body.apply(new TransactionContext(tx, adapter))));
-          });
+      return traced.call(tx -> {
+        TransactionAdapter adapter = new TransactionAdapter(this);
+        latest.set(adapter);
+        return adapter.complete(
+            guard.runBody(() -> body.apply(new TransactionContext(tx, adapter))));
+      });
     } catch (io.capstan.error.CapstanException e) {
       throw Objects.requireNonNull(latest.get()).translate(e);
     } catch (LockLostException e) {
@@ -176,16 +174,15 @@ public final class Transactions {
     Futures.onCompletion(
         run,
         (value, thrown) ->
-            TransactionGuard.runOutside(
-                () -> {
-                  Optional<Throwable> failure = Optional.ofNullable(thrown).map(translate);
-                  try {
-                    ending.ended(failure);
-                  } finally {
-                    failure.ifPresentOrElse(
-                        result::completeExceptionally, () -> result.complete(value));
-                  }
-                }));
+            TransactionGuard.runOutside(() -> {
+              Optional<Throwable> failure = Optional.ofNullable(thrown).map(translate);
+              try {
+                ending.ended(failure);
+              } finally {
+                failure.ifPresentOrElse(
+                    result::completeExceptionally, () -> result.complete(value));
+              }
+            }));
     Futures.onCompletion(
         result,
         (value, thrown) -> {

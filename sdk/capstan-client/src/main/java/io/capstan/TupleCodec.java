@@ -27,10 +27,9 @@ final class TupleCodec implements Codec<Key> {
         .map(Tuple::components)
         .filter(components -> new Tuple(components, tagged).text().equals(text))
         .map(components -> Key.of(components.toArray()))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "'%s' is not a key of Codec.tuple(%s); read it with the codec that wrote it"
-                        .formatted(KeyText.printed(text), tagged == 0 ? "" : tagged)));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "'%s' is not a key of Codec.tuple(%s); read it with the codec that wrote it"
+                    .formatted(KeyText.printed(text), tagged == 0 ? "" : tagged)));
   }
 }

@@ -63,11 +63,10 @@ final class ValueCondition<V> {
               outcome ->
                   adopt
                       .apply(caller.within(deadline), outcome)
-                      .thenCompose(
-                          changed ->
-                              changed
-                                  ? retry(retries, left - deadline.leftNanos())
-                                  : CompletableFuture.completedStage(outcome)),
+                      .thenCompose(changed ->
+                          changed
+                              ? retry(retries, left - deadline.leftNanos())
+                              : CompletableFuture.completedStage(outcome)),
               caller.callbacks());
     }
 

@@ -153,12 +153,11 @@ class CacheLoadTest {
     AtomicInteger loads = new AtomicInteger();
     var brief = rows.async().within(Duration.ofSeconds(4));
     var waiters =
-        Stream.generate(
-                () ->
-                    brief.getOrLoad(
-                        "herd",
-                        key -> CompletableFuture.completedFuture("load " + loads.incrementAndGet()),
-                        HOUR))
+        Stream.generate(() ->
+                brief.getOrLoad(
+                    "herd",
+                    key -> CompletableFuture.completedFuture("load " + loads.incrementAndGet()),
+                    HOUR))
             .limit(50)
             .toList();
     waiters.forEach(CompletableFuture::join);

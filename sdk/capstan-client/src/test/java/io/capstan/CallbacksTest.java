@@ -225,12 +225,10 @@ class CallbacksTest {
       Keyspace<String, String> rows = client.keyspace("strong");
       var calls =
           IntStream.range(0, 500)
-              .mapToObj(
-                  i ->
-                      rows.async()
-                          .get("none")
-                          .thenApply(
-                              row -> rows.exists("none") || rows.async().exists("none").join()))
+              .mapToObj(i ->
+                  rows.async()
+                      .get("none")
+                      .thenApply(row -> rows.exists("none") || rows.async().exists("none").join()))
               .toList();
       calls.forEach(call -> assertFalse(call.join()));
     }
@@ -276,10 +274,9 @@ class CallbacksTest {
       var rows =
           client
               .keyspace("strong")
-              .receipts(
-                  receipt -> {
-                    throw new ArithmeticException();
-                  });
+              .receipts(receipt -> {
+                throw new ArithmeticException();
+              });
       assertThrows(ArithmeticException.class, () -> rows.get("none"));
     }
   }

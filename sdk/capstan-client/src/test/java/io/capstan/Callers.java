@@ -20,13 +20,11 @@ final class Callers {
   static <T> List<T> run(int count, IntFunction<T> call) {
     Phaser start = new Phaser(count);
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                start(
-                    () -> {
-                      start.arriveAndAwaitAdvance();
-                      return call.apply(i);
-                    }))
+        .mapToObj(i ->
+            start(() -> {
+              start.arriveAndAwaitAdvance();
+              return call.apply(i);
+            }))
         .toList()
         .stream()
         .map(CompletableFuture::join)

@@ -343,25 +343,23 @@ class CombinedAttemptTest {
     byte[] key = {1};
     var calls =
         Stream.of(3, 15, 15)
-            .map(
-                seconds ->
-                    new ReadModifyWrite(
-                        caller,
-                        key,
-                        CallDeadline.after(Duration.ofSeconds(seconds)),
-                        ReadModifyWrite.Kind.UPDATE,
-                        old -> Optional.empty()))
+            .map(seconds ->
+                new ReadModifyWrite(
+                    caller,
+                    key,
+                    CallDeadline.after(Duration.ofSeconds(seconds)),
+                    ReadModifyWrite.Kind.UPDATE,
+                    old -> Optional.empty()))
             .toList();
     RowChange oversized = RowChange.put(ByteString.copyFromUtf8("12345"), HOUR);
     var release = gate.hold(KindCase.COMPARE_AND_SET);
     var outcome =
         new CombinedWrite(
                 caller.keyspace(), caller.sharing().session(), new ArrayList<>(calls), answer -> {})
-            .send(
-                raw ->
-                    oversized
-                        .write(raw, key, Optional.empty())
-                        .whenComplete((answer, thrown) -> release.complete(true)));
+            .send(raw ->
+                oversized
+                    .write(raw, key, Optional.empty())
+                    .whenComplete((answer, thrown) -> release.complete(true)));
     assertEquals(CombinedWrite.Outcome.NONE, outcome.toCompletableFuture().join());
     assertEquals(List.of(true, false, false), calls.stream().map(ReadModifyWrite::isDone).toList());
   }

@@ -101,10 +101,9 @@ final class ConsumerFixture implements AutoCloseable {
         () ->
             store()
                 .read(id())
-                .filter(
-                    state ->
-                        state.alive().size() == instances
-                            && state.alive().stream().allMatch(state::isBalanced))
+                .filter(state ->
+                    state.alive().size() == instances
+                        && state.alive().stream().allMatch(state::isBalanced))
                 .isPresent());
   }
 

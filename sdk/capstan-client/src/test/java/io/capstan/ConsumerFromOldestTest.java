@@ -79,10 +79,9 @@ class ConsumerFromOldestTest {
       source.put("k" + i, "v");
     }
     ConsumerHandle handle =
-        consumer.listen(
-            event -> {
-              throw new IllegalStateException("broken");
-            });
+        consumer.listen(event -> {
+          throw new IllegalStateException("broken");
+        });
     Await.until("the handler fails", () -> handle.failure().isPresent());
     assertEquals(
         List.of(),

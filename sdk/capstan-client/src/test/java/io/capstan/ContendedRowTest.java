@@ -136,14 +136,13 @@ class ContendedRowTest {
     var logins = client.keyspace("strong");
     logins.put("login", "", HOUR);
     var touching =
-        Callers.start(
-            () ->
-                Callers.run(
-                    100,
-                    i -> {
-                      while (logins.getAndTouch("login", HOUR).isPresent()) {}
-                      return true;
-                    }));
+        Callers.start(() ->
+            Callers.run(
+                100,
+                i -> {
+                  while (logins.getAndTouch("login", HOUR).isPresent()) {}
+                  return true;
+                }));
     Await.until("the touches are running", () -> gate.writes.get() > 10);
     try (Capstan other = Capstan.builder().seeds(node.address).deadline(LIMIT).build()) {
       var rows = other.keyspace("strong").at(Level.STRONG);

@@ -55,11 +55,10 @@ record ConvertedKeyspace(CapstanClient client, String name) {
     Map<String, String> contents = new TreeMap<>();
     rows()
         .scan(ScanRange.all())
-        .forEachRemaining(
-            row ->
-                contents.put(
-                    new String(row.key(), UTF_8),
-                    Arrays.hashCode(row.value()) + " " + row.expiresAt()));
+        .forEachRemaining(row ->
+            contents.put(
+                new String(row.key(), UTF_8),
+                Arrays.hashCode(row.value()) + " " + row.expiresAt()));
     return contents;
   }
 

@@ -303,16 +303,15 @@ class ConvertedRequestsTest {
     ConvertedKeyspace keyspace = create(false);
     rows.put("a{1}", "x");
     AtomicInteger runs = new AtomicInteger();
-    client.transact(
-        tx -> {
-          String value = tx.get(rows, "a{1}").orElseThrow();
-          if (runs.getAndIncrement() == 0) {
-            Thread other =
-                Threads.start("operator", () -> keyspace.convert(layout(false).setHashTags(true)));
-            Await.until("the conversion ends", () -> !other.isAlive());
-          }
-          tx.put(rows, "a{1}", value + "y");
-        });
+    client.transact(tx -> {
+      String value = tx.get(rows, "a{1}").orElseThrow();
+      if (runs.getAndIncrement() == 0) {
+        Thread other =
+            Threads.start("operator", () -> keyspace.convert(layout(false).setHashTags(true)));
+        Await.until("the conversion ends", () -> !other.isAlive());
+      }
+      tx.put(rows, "a{1}", value + "y");
+    });
     assertEquals(2, runs.get());
 
     rows.update(

@@ -275,12 +275,11 @@ class CoordinationTest {
     List<Future<List<String>>> workers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       workers.add(
-          threads.submit(
-              () ->
-                  Stream.generate(() -> queue.take(Duration.ofHours(1), Duration.ZERO))
-                      .takeWhile(Optional::isPresent)
-                      .map(taken -> taken.orElseThrow().value())
-                      .toList()));
+          threads.submit(() ->
+              Stream.generate(() -> queue.take(Duration.ofHours(1), Duration.ZERO))
+                  .takeWhile(Optional::isPresent)
+                  .map(taken -> taken.orElseThrow().value())
+                  .toList()));
     }
 
     List<String> taken = new ArrayList<>();

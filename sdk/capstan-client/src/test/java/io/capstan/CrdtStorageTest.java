@@ -109,11 +109,10 @@ class CrdtStorageTest {
         count,
         key ->
             tally(key)
-                .thenAccept(
-                    tally ->
-                        assertEquals(
-                            List.of((long) rounds),
-                            tally.getWritersList().stream().map(Tally.Writer::getTotal).toList())));
+                .thenAccept(tally ->
+                    assertEquals(
+                        List.of((long) rounds),
+                        tally.getWritersList().stream().map(Tally.Writer::getTotal).toList())));
   }
 
   @Test
@@ -311,15 +310,14 @@ class CrdtStorageTest {
   private CompletionStage<CounterState> observed(byte[] key) {
     return rows.crdt(new CrdtKey(ByteString.copyFrom(key), PartKey.Kind.COUNT))
         .read(CrdtRead.newBuilder().setWantContext(true).build())
-        .thenApply(
-            read -> {
-              try {
-                // The context starts with a fingerprint of the counter's key.
-                return CounterState.parseFrom(read.value().getContext().substring(Long.BYTES));
-              } catch (InvalidProtocolBufferException e) {
-                throw new AssertionError(e);
-              }
-            });
+        .thenApply(read -> {
+          try {
+            // The context starts with a fingerprint of the counter's key.
+            return CounterState.parseFrom(read.value().getContext().substring(Long.BYTES));
+          } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+          }
+        });
   }
 
   /** Waits until all nodes have the same rows, and this many of them including tombstones. */

@@ -77,14 +77,13 @@ class DeadLetterTest {
         .deadLetters(dead, 2)
         .transact(
             test.appending(test.client)
-                .andThen(
-                    (tx, event) -> {
-                      boolean isFirst = !tx.equals(batch.getAndSet(tx));
-                      if (event.value().orElseThrow().equals("bad")) {
-                        attempts.addAndGet(isFirst ? 1 : 0);
-                        reject(event);
-                      }
-                    }));
+                .andThen((tx, event) -> {
+                  boolean isFirst = !tx.equals(batch.getAndSet(tx));
+                  if (event.value().orElseThrow().equals("bad")) {
+                    attempts.addAndGet(isFirst ? 1 : 0);
+                    reject(event);
+                  }
+                }));
     test.awaitCaughtUp();
     assertEquals(Optional.of("1 3 "), test.effects.get("a"));
     assertEquals(2, attempts.get(), "only the attempts at the start of a batch count");
@@ -145,16 +144,15 @@ class DeadLetterTest {
       proxy.drop();
       test.consumer()
           .deadLetters(dead, 1)
-          .listen(
-              event -> {
-                try {
-                  remote
-                      .within(Duration.ofMillis(test.failures.size() < 3 ? 100 : 30_000))
-                      .put("a", "done");
-                } catch (CapstanException e) {
-                  throw new IllegalStateException("wrapped", e);
-                }
-              });
+          .listen(event -> {
+            try {
+              remote
+                  .within(Duration.ofMillis(test.failures.size() < 3 ? 100 : 30_000))
+                  .put("a", "done");
+            } catch (CapstanException e) {
+              throw new IllegalStateException("wrapped", e);
+            }
+          });
       source.put("a", "1");
       Await.untilPollingSlowly(
           "the change is retried", () -> test.failures.size() >= 3 || !letters().isEmpty());
@@ -206,14 +204,13 @@ class DeadLetterTest {
     List<String> seen = new CopyOnWriteArrayList<>();
     test.consumer()
         .deadLetters(dead, 2)
-        .listen(
-            event -> {
-              seen.add(event.value().orElseThrow());
-              if (event.value().orElseThrow().equals("bad")) {
-                var unused = seen.size() == 2 && release.join();
-                reject(event);
-              }
-            });
+        .listen(event -> {
+          seen.add(event.value().orElseThrow());
+          if (event.value().orElseThrow().equals("bad")) {
+            var unused = seen.size() == 2 && release.join();
+            reject(event);
+          }
+        });
     source.put("a", "bad");
     source.put("a", "2");
     Await.until("the last attempt runs", () -> seen.size() == 2);

@@ -94,9 +94,8 @@ class ExpiryTest {
     var expiries = keys.stream().map(ExpiryTest::expiry).toList();
 
     client.transact(tx -> keys.forEach(key -> tx.putKeepingExpiry(rows, key, "a")));
-    client.transact(
-        tx ->
-            tx.getAll(rows, keys).forEach((key, old) -> tx.putKeepingExpiry(rows, key, old + "b")));
+    client.transact(tx ->
+        tx.getAll(rows, keys).forEach((key, old) -> tx.putKeepingExpiry(rows, key, old + "b")));
 
     assertEquals(expiries, keys.stream().map(ExpiryTest::expiry).toList());
     keys.forEach(key -> assertEquals(Optional.of("ab"), rows.get(key)));
@@ -108,14 +107,13 @@ class ExpiryTest {
     rows.put("overwritten", "", HOUR);
     List<String> keys = List.of("deleted", "overwritten", "expiring", "created");
 
-    client.transact(
-        tx -> {
-          tx.delete(rows, "deleted");
-          tx.put(rows, "overwritten", "");
-          tx.put(rows, "expiring", "", HOUR);
-          tx.putKeepingExpiry(rows, "created", "", HOUR);
-          keys.forEach(key -> tx.putKeepingExpiry(rows, key, "last"));
-        });
+    client.transact(tx -> {
+      tx.delete(rows, "deleted");
+      tx.put(rows, "overwritten", "");
+      tx.put(rows, "expiring", "", HOUR);
+      tx.putKeepingExpiry(rows, "created", "", HOUR);
+      keys.forEach(key -> tx.putKeepingExpiry(rows, key, "last"));
+    });
 
     assertEquals(
         List.of(false, false, true, true),

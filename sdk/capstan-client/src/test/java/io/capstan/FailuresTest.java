@@ -161,10 +161,8 @@ class FailuresTest {
   void aBlockingWriteOnAClientThreadIsRejectedUnsent() throws IOException {
     Keyspace<String, String> rows = client.keyspace("strong");
     List<Throwable> refused = new ArrayList<>();
-    onAClientThread(
-        () ->
-            refused.add(
-                assertThrows(IllegalStateException.class, () -> rows.increment("nested", 1))));
+    onAClientThread(() ->
+        refused.add(assertThrows(IllegalStateException.class, () -> rows.increment("nested", 1))));
     assertTrue(refused.toString().contains("would deadlock"), refused::toString);
     assertFalse(rows.exists("nested"));
   }

@@ -72,11 +72,9 @@ final class Fixtures {
                   .admin()
                   .createHistoryKeyspace(
                       keyspace, all, hashTags, KeyspaceOptions.getDefaultInstance())
-                  .handle(
-                      (made, failure) ->
-                          made != null
-                              || RawFailures.isFor(
-                                  io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
+                  .handle((made, failure) ->
+                      made != null
+                          || RawFailures.isFor(io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
                   .toCompletableFuture()
                   .join());
     }

@@ -143,14 +143,12 @@ class IndexQueryCommandTest {
             "n --from 20 --to 3", "the bounds are swapped",
             "n --from 12 --to 12.0 --json", "--from equals --to",
             "typo open", "no row has all the fields of the index (/A)")
-        .forEach(
-            (words, reason) -> {
-              Run run = query(words);
-              assertEquals(0, run.exit());
-              assertTrue(
-                  run.err().startsWith("kv: warning: no rows match, because " + reason),
-                  run::toString);
-            });
+        .forEach((words, reason) -> {
+          Run run = query(words);
+          assertEquals(0, run.exit());
+          assertTrue(
+              run.err().startsWith("kv: warning: no rows match, because " + reason), run::toString);
+        });
   }
 
   private static void assertAdvises(String advice, String words) {
@@ -167,10 +165,9 @@ class IndexQueryCommandTest {
             "i --starts-with a --to b", "cannot be combined",
             "i open --continue abc", "leave out --continue",
             "i --limit -1", "negative")
-        .forEach(
-            (words, reason) -> {
-              Run run = query(words);
-              assertTrue(run.exit() > 1 && run.err().contains(reason), run::toString);
-            });
+        .forEach((words, reason) -> {
+          Run run = query(words);
+          assertTrue(run.exit() > 1 && run.err().contains(reason), run::toString);
+        });
   }
 }

@@ -79,11 +79,10 @@ class KeyspaceLimitsTest {
             key -> rows.increment(key, 1),
             key -> rows.batch().put(key, VALUE).put(key + "'", VALUE).commit(),
             key ->
-                client.transact(
-                    tx -> {
-                      tx.put(other, key, "");
-                      tx.put(rows, key, VALUE);
-                    }));
+                client.transact(tx -> {
+                  tx.put(other, key, "");
+                  tx.put(rows, key, VALUE);
+                }));
     IntStream.range(0, apis.size()).forEach(i -> apis.get(i).accept("k" + i));
     assertEquals(Map.of(), rows.putAll(pack("packed")).failed());
     putOverGrpc("reports");

@@ -106,14 +106,12 @@ class KeyspaceTest {
     int each = 50;
     List<Thread> writers =
         IntStream.range(0, 3)
-            .mapToObj(
-                writer ->
-                    new Thread(
-                        () -> {
-                          for (int i = 0; i < each; i++) {
-                            rows.update("list", before -> Optional.of(before.orElse("") + "x"));
-                          }
-                        }))
+            .mapToObj(writer ->
+                new Thread(() -> {
+                  for (int i = 0; i < each; i++) {
+                    rows.update("list", before -> Optional.of(before.orElse("") + "x"));
+                  }
+                }))
             .toList();
     writers.forEach(Thread::start);
     writers.forEach(KeyspaceTest::join);
@@ -313,12 +311,11 @@ class KeyspaceTest {
             () -> eventual.getAndDelete("k"),
             "use a put instead (the last write wins)",
             () -> eventual.putIfPresent("k", "v"));
-    refused.forEach(
-        (advice, verb) -> {
-          RefusedException thrown = assertThrows(RefusedException.class, verb);
-          assertEquals(Failure.OPERATION_UNSUPPORTED, thrown.failure());
-          assertTrue(thrown.toString().contains(advice), thrown::toString);
-        });
+    refused.forEach((advice, verb) -> {
+      RefusedException thrown = assertThrows(RefusedException.class, verb);
+      assertEquals(Failure.OPERATION_UNSUPPORTED, thrown.failure());
+      assertTrue(thrown.toString().contains(advice), thrown::toString);
+    });
   }
 
   @Test

@@ -70,18 +70,17 @@ class KeyspacesClusterTest {
     List<Future<?>> instances = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       instances.add(
-          pool.submit(
-              () -> {
-                try (Capstan client =
-                    Capstan.builder().seeds(cluster.addresses()).deadline(DEADLINE).build()) {
-                  client
-                      .keyspaces()
-                      .ensure(
-                          KeyspaceSpec.strong(prefix + "-config").fullHistory(),
-                          KeyspaceSpec.eventual(prefix + "-carts").siblings(),
-                          KeyspaceSpec.eventual(prefix + "-events").conflictJournal(5));
-                }
-              }));
+          pool.submit(() -> {
+            try (Capstan client =
+                Capstan.builder().seeds(cluster.addresses()).deadline(DEADLINE).build()) {
+              client
+                  .keyspaces()
+                  .ensure(
+                      KeyspaceSpec.strong(prefix + "-config").fullHistory(),
+                      KeyspaceSpec.eventual(prefix + "-carts").siblings(),
+                      KeyspaceSpec.eventual(prefix + "-events").conflictJournal(5));
+            }
+          }));
     }
     return instances;
   }

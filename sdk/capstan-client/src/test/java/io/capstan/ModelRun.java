@@ -129,11 +129,10 @@ final class ModelRun {
     List<Step> steps =
         Stream.generate(() -> any.oneOf(keyspaces))
             .limit(any.random().nextInt(6))
-            .map(
-                keyspace ->
-                    writes && any.random().nextBoolean()
-                        ? write(keyspace.real, buffer.apply(keyspace))
-                        : read(keyspace.real, buffer.apply(keyspace)))
+            .map(keyspace ->
+                writes && any.random().nextBoolean()
+                    ? write(keyspace.real, buffer.apply(keyspace))
+                    : read(keyspace.real, buffer.apply(keyspace)))
             .toList();
     Ending ending =
         any.random().nextBoolean() ? Ending.RETURNS : any.oneOf(List.of(Ending.values()));
@@ -151,16 +150,15 @@ final class ModelRun {
     List<Object> results = new ArrayList<>();
     Ending actual = Ending.RETURNS;
     try {
-      client.transact(
-          tx -> {
-            results.clear();
-            steps.forEach(step -> results.add(step.call.apply(tx)));
-            if (ending == Ending.THROWS) {
-              throw new ArithmeticException("the body's own exception");
-            } else if (ending == Ending.EXCEEDS_BOUND) {
-              exceed.accept(tx);
-            }
-          });
+      client.transact(tx -> {
+        results.clear();
+        steps.forEach(step -> results.add(step.call.apply(tx)));
+        if (ending == Ending.THROWS) {
+          throw new ArithmeticException("the body's own exception");
+        } else if (ending == Ending.EXCEEDS_BOUND) {
+          exceed.accept(tx);
+        }
+      });
     } catch (ArithmeticException e) {
       actual = Ending.THROWS;
     } catch (OutOfBoundsException e) {

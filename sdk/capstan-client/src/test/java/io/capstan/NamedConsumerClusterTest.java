@@ -38,11 +38,10 @@ class NamedConsumerClusterTest {
               test.client
                   .consumer("listener", test.source)
                   .instanceTimeout(Duration.ofMinutes(2))
-                  .listen(
-                      event ->
-                          heard
-                              .computeIfAbsent(event.key(), key -> new CopyOnWriteArrayList<>())
-                              .add(Long.valueOf(event.value().orElseThrow())));
+                  .listen(event ->
+                      heard
+                          .computeIfAbsent(event.key(), key -> new CopyOnWriteArrayList<>())
+                          .add(Long.valueOf(event.value().orElseThrow())));
       ConsumerHandle firstListener = listener.get();
       Capstan killed = test.open(test.builder());
       startCounting(test, killed);
@@ -71,13 +70,12 @@ class NamedConsumerClusterTest {
       test.source
           .at(Level.STRONG)
           .scan()
-          .forEach(
-              row -> {
-                assertEquals(Optional.of(row.value()), test.effects.get(row.key()));
-                assertEquals(
-                    LongStream.rangeClosed(1, Long.parseLong(row.value())).boxed().toList(),
-                    heard.get(row.key()));
-              });
+          .forEach(row -> {
+            assertEquals(Optional.of(row.value()), test.effects.get(row.key()));
+            assertEquals(
+                LongStream.rangeClosed(1, Long.parseLong(row.value())).boxed().toList(),
+                heard.get(row.key()));
+          });
     }
   }
 
@@ -86,24 +84,22 @@ class NamedConsumerClusterTest {
     var counts = client.keyspace(test.effects.name(), Codec.utf8(), Codec.number());
     return test.consumer(client)
         .instanceTimeout(Duration.ofSeconds(4))
-        .transact(
-            (tx, event) -> {
-              long count = tx.get(counts, event.key()).orElse(0L) + 1;
-              tx.put(
-                  counts,
-                  count == Long.parseLong(event.value().orElseThrow()) ? event.key() : "misordered",
-                  count);
-            });
+        .transact((tx, event) -> {
+          long count = tx.get(counts, event.key()).orElse(0L) + 1;
+          tx.put(
+              counts,
+              count == Long.parseLong(event.value().orElseThrow()) ? event.key() : "misordered",
+              count);
+        });
   }
 
   /** Runs the faults during rounds in which 100 callers increment one key, and 20 their own. */
   private static void underLoad(ConsumerFixture test, Runnable faults) {
     var done =
-        Callers.start(
-            () -> {
-              faults.run();
-              return true;
-            });
+        Callers.start(() -> {
+          faults.run();
+          return true;
+        });
     do {
       var unused = Callers.run(120, i -> test.source.increment(i < 100 ? "hot" : "key" + i, 1));
     } while (!done.isDone() && Poll.system().pause());

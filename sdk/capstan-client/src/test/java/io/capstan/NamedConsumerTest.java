@@ -116,12 +116,11 @@ class NamedConsumerTest {
             .fromOldest()
             .transact(
                 test.appending(test.client)
-                    .andThen(
-                        (tx, event) -> {
-                          if (event.value().orElseThrow().equals("bad") && !release.isDone()) {
-                            throw new IllegalStateException("not yet");
-                          }
-                        }));
+                    .andThen((tx, event) -> {
+                      if (event.value().orElseThrow().equals("bad") && !release.isDone()) {
+                        throw new IllegalStateException("not yet");
+                      }
+                    }));
     Await.until("the change is retried", () -> test.failures.size() >= 2);
     assertEquals(Optional.of("1 2 "), test.effects.get("a"));
     assertContains(handle.failure(), "not yet");
@@ -185,15 +184,14 @@ class NamedConsumerTest {
   void aResetToNowRepeatsNoEffect() {
     test.consumer().transact(test.appending(test.client));
     var resets =
-        Callers.start(
-            () -> {
-              for (int i = 0; i < 20; i++) {
-                var before = test.effects.get("a");
-                Await.until("the instance works", () -> !test.effects.get("a").equals(before));
-                test.consumer().reset();
-              }
-              return true;
-            });
+        Callers.start(() -> {
+          for (int i = 0; i < 20; i++) {
+            var before = test.effects.get("a");
+            Await.until("the instance works", () -> !test.effects.get("a").equals(before));
+            test.consumer().reset();
+          }
+          return true;
+        });
     for (int i = 0; !resets.isDone(); i++) {
       source.put("a", "" + i);
     }
@@ -210,13 +208,12 @@ class NamedConsumerTest {
     var consumer = test.consumer().storedIn(store);
     consumer.reset();
     var backup = Map.of(store, copyOf(store), test.effects.name(), copyOf(test.effects.name()));
-    consumer.transact(
-        (tx, event) -> {
-          if (event.key().equals("blocks")) {
-            recordAndBlock(event);
-          }
-          tx.increment(test.effects, "count", 1);
-        });
+    consumer.transact((tx, event) -> {
+      if (event.key().equals("blocks")) {
+        recordAndBlock(event);
+      }
+      tx.increment(test.effects, "count", 1);
+    });
     source.put("a", "1");
     Await.until("the first change has committed", () -> test.effects.exists("count"));
     source.put("blocks", "1");
@@ -249,17 +246,16 @@ class NamedConsumerTest {
     IntStream.range(0, 10).forEach(i -> source.put("expand", "" + i));
     test.consumer()
         .fromOldest()
-        .transact(
-            (tx, event) -> {
-              tx.increment(test.effects, "count", 1);
-              String value = event.value().orElseThrow();
-              if (event.key().equals("expand")) {
-                tx.put(test.effects, value, large);
-              } else {
-                IntStream.range(0, value.equals("v") ? 5 : 1)
-                    .forEach(copy -> tx.put(test.effects, event.key() + "/" + copy, value));
-              }
-            });
+        .transact((tx, event) -> {
+          tx.increment(test.effects, "count", 1);
+          String value = event.value().orElseThrow();
+          if (event.key().equals("expand")) {
+            tx.put(test.effects, value, large);
+          } else {
+            IntStream.range(0, value.equals("v") ? 5 : 1)
+                .forEach(copy -> tx.put(test.effects, event.key() + "/" + copy, value));
+          }
+        });
     test.awaitCaughtUp();
     assertEquals(Optional.of("3015"), test.effects.get("count"));
     assertEquals(List.of(), test.failures);
@@ -306,12 +302,11 @@ class NamedConsumerTest {
           .onFailure(test.failures::add)
           .transact(
               test.appending(client)
-                  .andThen(
-                      (tx, event) -> {
-                        if (release.complete(true)) {
-                          proxy.mute();
-                        }
-                      }));
+                  .andThen((tx, event) -> {
+                    if (release.complete(true)) {
+                      proxy.mute();
+                    }
+                  }));
       source.put("a", "1");
       Await.until(
           "the commit fails",
@@ -349,10 +344,9 @@ class NamedConsumerTest {
 
     test.consumer()
         .withPrevious()
-        .listen(
-            event ->
-                test.effects.put(
-                    event.key(), event.isPreviousKnown() ? event.previous().orElse("none") : "?"));
+        .listen(event ->
+            test.effects.put(
+                event.key(), event.isPreviousKnown() ? event.previous().orElse("none") : "?"));
     test.awaitCaughtUp();
     assertEquals(Optional.of("1"), test.effects.get("a"));
   }
@@ -387,10 +381,9 @@ class NamedConsumerTest {
     ConsumerHandle handle =
         test.consumer()
             .fromOldest()
-            .listen(
-                event -> {
-                  throw new IllegalStateException("broken");
-                });
+            .listen(event -> {
+              throw new IllegalStateException("broken");
+            });
     Await.until("the handler fails", () -> handle.failure().isPresent());
     handle.close();
     Await.result(

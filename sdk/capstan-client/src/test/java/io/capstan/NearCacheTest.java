@@ -133,20 +133,18 @@ class NearCacheTest {
             "batch", key -> rows.batch().put("x", "").put(key, "2").commit(),
             "transaction",
                 key ->
-                    client.transact(
-                        tx -> {
-                          tx.put(client.keyspace("strong"), "x", "");
-                          tx.put(rows, key, "2");
-                        }));
+                    client.transact(tx -> {
+                      tx.put(client.keyspace("strong"), "x", "");
+                      tx.put(rows, key, "2");
+                    }));
     writes.keySet().forEach(key -> remote.put(key, "1"));
     writes.keySet().forEach(key -> awaitCached(key, "1"));
     partitioned = true;
-    writes.forEach(
-        (key, write) -> {
-          write.accept(key);
-          var expected = remote.at(Level.STRONG).entry(key);
-          assertEquals(expected, rows.entry(key), key);
-        });
+    writes.forEach((key, write) -> {
+      write.accept(key);
+      var expected = remote.at(Level.STRONG).entry(key);
+      assertEquals(expected, rows.entry(key), key);
+    });
   }
 
   @Test

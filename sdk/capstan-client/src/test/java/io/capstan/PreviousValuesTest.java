@@ -117,11 +117,10 @@ class PreviousValuesTest {
     record();
     test.consumer()
         .withPrevious()
-        .transact(
-            (tx, event) -> {
-              event.previous().ifPresent(old -> tx.delete(test.effects, old + "/" + event.key()));
-              event.value().ifPresent(now -> tx.put(test.effects, now + "/" + event.key(), ""));
-            });
+        .transact((tx, event) -> {
+          event.previous().ifPresent(old -> tx.delete(test.effects, old + "/" + event.key()));
+          event.value().ifPresent(now -> tx.put(test.effects, now + "/" + event.key(), ""));
+        });
     for (String owner : List.of("ann", "bob")) {
       test.client.transact(tx -> IntStream.range(0, 8).forEach(i -> tx.put(source, "" + i, owner)));
     }
@@ -139,10 +138,9 @@ class PreviousValuesTest {
     test.consumer()
         .withPrevious()
         .deadLetters(test.effects.name(), 1)
-        .listen(
-            event -> {
-              throw new IllegalStateException("no");
-            });
+        .listen(event -> {
+          throw new IllegalStateException("no");
+        });
     source.put("a", LARGE.replace('x', 'y'));
     test.awaitCaughtUp();
 

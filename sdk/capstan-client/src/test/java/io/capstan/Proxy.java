@@ -124,14 +124,13 @@ final class Proxy implements ChannelFactory {
 
   private static void start(Work work) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                work.run();
-              } catch (IOException closed) {
-                // The end of the connection, or of the test.
-              }
-            });
+        new Thread(() -> {
+          try {
+            work.run();
+          } catch (IOException closed) {
+            // The end of the connection, or of the test.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

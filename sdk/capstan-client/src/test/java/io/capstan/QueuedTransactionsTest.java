@@ -49,15 +49,14 @@ class QueuedTransactionsTest {
     inParallel(
         200,
         buyer ->
-            client.transact(
-                tx -> {
-                  runs.incrementAndGet();
-                  long stock = tx.get(rows, "stock").orElseThrow();
-                  if (stock > 0) {
-                    tx.put(rows, "stock", stock - 1);
-                    tx.put(rows, "sold/" + buyer, 1L);
-                  }
-                }));
+            client.transact(tx -> {
+              runs.incrementAndGet();
+              long stock = tx.get(rows, "stock").orElseThrow();
+              if (stock > 0) {
+                tx.put(rows, "stock", stock - 1);
+                tx.put(rows, "sold/" + buyer, 1L);
+              }
+            }));
 
     assertEquals(150, count("sold/"));
     assertRunsAtMost(3 * 200);
@@ -68,13 +67,12 @@ class QueuedTransactionsTest {
     inParallel(
         60,
         caller ->
-            client.transact(
-                tx -> {
-                  int run = runs.incrementAndGet();
-                  if (tx.scan(rows, "open/").size() < 50) {
-                    tx.put(rows, "open/" + run, 1L);
-                  }
-                }));
+            client.transact(tx -> {
+              int run = runs.incrementAndGet();
+              if (tx.scan(rows, "open/").size() < 50) {
+                tx.put(rows, "open/" + run, 1L);
+              }
+            }));
 
     assertEquals(50, count("open/"));
     assertRunsAtMost(3 * 60);
@@ -113,11 +111,10 @@ class QueuedTransactionsTest {
           }
           try {
             for (int i = 0; caller == 0 && i < 10; i++) {
-              client.transact(
-                  tx -> {
-                    runs.incrementAndGet();
-                    tx.put(rows, "busy", tx.get(rows, "busy").orElse(0L) + 1);
-                  });
+              client.transact(tx -> {
+                runs.incrementAndGet();
+                tx.put(rows, "busy", tx.get(rows, "busy").orElse(0L) + 1);
+              });
             }
           } finally {
             done.set(true);
@@ -153,12 +150,11 @@ class QueuedTransactionsTest {
   private void copyToAll(String source, List<String> keys, AtomicBoolean stopRivals) {
     int limit = 10;
     runs.set(0);
-    client.transact(
-        tx -> {
-          stopRivals.set(runs.incrementAndGet() > limit);
-          long value = tx.get(rows, source).orElse(0L);
-          keys.forEach(key -> tx.put(rows, key, value));
-        });
+    client.transact(tx -> {
+      stopRivals.set(runs.incrementAndGet() > limit);
+      long value = tx.get(rows, source).orElse(0L);
+      keys.forEach(key -> tx.put(rows, key, value));
+    });
     assertRunsAtMost(limit);
   }
 
@@ -185,10 +181,9 @@ class QueuedTransactionsTest {
   private static void inParallel(int callers, IntConsumer call) {
     CompletableFuture.allOf(
             IntStream.range(0, callers)
-                .mapToObj(
-                    i ->
-                        CompletableFuture.runAsync(
-                            () -> call.accept(i), work -> Threads.start("caller-" + i, work)))
+                .mapToObj(i ->
+                    CompletableFuture.runAsync(
+                        () -> call.accept(i), work -> Threads.start("caller-" + i, work)))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
   }

@@ -59,11 +59,10 @@ class RequiredLockTest {
   }
 
   private static void guardedPut(Hold hold, String key) {
-    client.transact(
-        tx -> {
-          tx.require(hold);
-          tx.put(rows, key, "written");
-        });
+    client.transact(tx -> {
+      tx.require(hold);
+      tx.put(rows, key, "written");
+    });
   }
 
   @ParameterizedTest
@@ -75,15 +74,14 @@ class RequiredLockTest {
       assertThrows(
           LockLostException.class,
           () ->
-              client.transact(
-                  tx -> {
-                    runs.incrementAndGet();
-                    tx.require(hold);
-                    if (writes) {
-                      tx.put(rows, name, "late");
-                    }
-                    takeOver(name);
-                  }));
+              client.transact(tx -> {
+                runs.incrementAndGet();
+                tx.require(hold);
+                if (writes) {
+                  tx.put(rows, name, "late");
+                }
+                takeOver(name);
+              }));
       assertTrue(hold.isHeld());
     }
     assertEquals(1, runs.get());
@@ -103,13 +101,12 @@ class RequiredLockTest {
   }
 
   private static CompletableFuture<Boolean> guardedPutAsync(Hold hold, String value) {
-    return client.transactAsync(
-        tx -> {
-          tx.require(hold);
-          tx.require(hold);
-          tx.put(rows, "async", value);
-          return completedFuture(true);
-        });
+    return client.transactAsync(tx -> {
+      tx.require(hold);
+      tx.require(hold);
+      tx.put(rows, "async", value);
+      return completedFuture(true);
+    });
   }
 
   @Test
@@ -117,24 +114,23 @@ class RequiredLockTest {
     AtomicInteger runs = new AtomicInteger();
     Keyspace<String, String> outside = rival.keyspace("strong").at(Level.STRONG);
     try (Hold hold = rows.lock("renewed", Duration.ofSeconds(9)).acquire()) {
-      client.transact(
-          tx -> {
-            tx.require(hold);
-            tx.put(rows, "renewed", tx.get(rows, "renewed").orElse("") + "b");
-            if (runs.incrementAndGet() == 1) {
-              outside.put("renewed", "a");
-            } else {
-              var before = outside.entry("{renewed}lock/capstan.alive").orElseThrow().version();
-              Await.until(
-                  "a renewal",
-                  () ->
-                      !outside
-                          .entry("{renewed}lock/capstan.alive")
-                          .orElseThrow()
-                          .version()
-                          .equals(before));
-            }
-          });
+      client.transact(tx -> {
+        tx.require(hold);
+        tx.put(rows, "renewed", tx.get(rows, "renewed").orElse("") + "b");
+        if (runs.incrementAndGet() == 1) {
+          outside.put("renewed", "a");
+        } else {
+          var before = outside.entry("{renewed}lock/capstan.alive").orElseThrow().version();
+          Await.until(
+              "a renewal",
+              () ->
+                  !outside
+                      .entry("{renewed}lock/capstan.alive")
+                      .orElseThrow()
+                      .version()
+                      .equals(before));
+        }
+      });
     }
     assertEquals(2, runs.get());
     assertEquals(Optional.of("ab"), rows.get("renewed"));
@@ -149,11 +145,10 @@ class RequiredLockTest {
     assertThrows(
         IllegalStateException.class,
         () ->
-            client.transact(
-                tx -> {
-                  assertThrows(LockLostException.class, () -> tx.require(hold));
-                  tx.put(rows, "released", "late");
-                }));
+            client.transact(tx -> {
+              assertThrows(LockLostException.class, () -> tx.require(hold));
+              tx.put(rows, "released", "late");
+            }));
     assertFalse(rows.exists("released"));
   }
 
@@ -165,12 +160,11 @@ class RequiredLockTest {
         assertThrows(
             LockLostException.class,
             () ->
-                client.transact(
-                    tx -> {
-                      tx.require(current);
-                      tx.require(lost);
-                      tx.require(current);
-                    }));
+                client.transact(tx -> {
+                  tx.require(current);
+                  tx.require(lost);
+                  tx.require(current);
+                }));
       }
     }
   }
@@ -225,11 +219,10 @@ class RequiredLockTest {
           assertThrows(
               OutcomeUnknownException.class,
               () ->
-                  hurried.run(
-                      tx -> {
-                        tx.require(hold);
-                        tx.put(gated.keyspace("strong"), "settled", "late");
-                      }));
+                  hurried.run(tx -> {
+                    tx.require(hold);
+                    tx.put(gated.keyspace("strong"), "settled", "late");
+                  }));
       responses.complete(true);
 
       PendingWrite commit = unknown.pendingWrite().orElseThrow();
@@ -252,11 +245,10 @@ class RequiredLockTest {
 
     try (ConsumerHandle first =
         transactional
-            ? guarded.transact(
-                (tx, change) -> {
-                  tx.require(lost);
-                  tx.put(rows, change.key(), "written");
-                })
+            ? guarded.transact((tx, change) -> {
+              tx.require(lost);
+              tx.put(rows, change.key(), "written");
+            })
             : guarded.listen(change -> guardedPut(lost, change.key()))) {
       var ended =
           assertThrows(CompletionException.class, first.ended().toCompletableFuture()::join);

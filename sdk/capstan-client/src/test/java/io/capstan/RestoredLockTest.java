@@ -60,11 +60,10 @@ class RestoredLockTest {
   }
 
   private static void guardedPut(Capstan client, Hold hold, String value) {
-    client.transact(
-        tx -> {
-          tx.require(hold);
-          tx.put(client.keyspace("strong"), "invoice", value);
-        });
+    client.transact(tx -> {
+      tx.require(hold);
+      tx.put(client.keyspace("strong"), "invoice", value);
+    });
   }
 
   private static void kv(TestNode node, String... words) {

@@ -197,14 +197,11 @@ class SeedSecurityTest {
   private static void assertTransactionsOnlyRead(Capstan reader, CapstanClient writer) {
     Keyspace<String, String> rows = reader.keyspace("strong");
     AtomicInteger runs = new AtomicInteger();
-    reader.transact(
-        tx -> {
-          tx.scan(rows, "a");
-          writer
-              .keyspace("strong")
-              .put(new byte[] {'a', (byte) runs.incrementAndGet()}, new byte[0]);
-          tx.scan(rows, "b");
-        });
+    reader.transact(tx -> {
+      tx.scan(rows, "a");
+      writer.keyspace("strong").put(new byte[] {'a', (byte) runs.incrementAndGet()}, new byte[0]);
+      tx.scan(rows, "b");
+    });
     assertEquals(2, runs.get());
     assertEquals(
         Failure.PERMISSION_DENIED,

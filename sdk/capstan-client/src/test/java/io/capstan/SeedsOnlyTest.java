@@ -85,10 +85,9 @@ class SeedsOnlyTest {
       assertEquals(rows.size(), client.keyspace(name).scan().count());
     }
     Keyspace<String, String> strong = client.keyspace("strong");
-    client.transact(
-        tx ->
-            IntStream.range(1, 9)
-                .forEach(i -> tx.put(strong, "k" + i, tx.get(strong, "k0").orElseThrow())));
+    client.transact(tx ->
+        IntStream.range(1, 9)
+            .forEach(i -> tx.put(strong, "k" + i, tx.get(strong, "k0").orElseThrow())));
     assertEquals(Optional.of("v0"), strong.at(Level.STRONG).get("k8"));
     client.keyspace("crdts").counters().add("n", 3);
     assertEquals(3, client.keyspace("crdts").counters().get("n"));

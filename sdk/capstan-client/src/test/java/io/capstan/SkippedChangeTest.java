@@ -54,11 +54,10 @@ class SkippedChangeTest {
   }
 
   private ConsumerHandle listen(NamedConsumer<String, String> consumer) {
-    return consumer.listen(
-        event -> {
-          check(event);
-          seen.add(event.key());
-        });
+    return consumer.listen(event -> {
+      check(event);
+      seen.add(event.key());
+    });
   }
 
   private FailedChange awaitFailure() {
@@ -98,10 +97,8 @@ class SkippedChangeTest {
   void severalInstancesLoseOnlyTheSkippedChangesOfATransaction() {
     IntStream.range(0, 3).forEach(i -> transact(test.consumer()));
     test.awaitOwners(3);
-    test.client.transact(
-        tx ->
-            IntStream.range(0, 400)
-                .forEach(i -> tx.put(source, "k" + i, i % 50 == 0 ? "bad" : "v")));
+    test.client.transact(tx ->
+        IntStream.range(0, 400).forEach(i -> tx.put(source, "k" + i, i % 50 == 0 ? "bad" : "v")));
     for (int i = 0; i < 8; i++) {
       assertTrue(skip(awaitFailure()));
     }

@@ -162,16 +162,15 @@ class SnapshotSplitTest {
   }
 
   private static void audit(Map<String, LongSupplier> readers, Map<String, Integer> torn) {
-    readers.forEach(
-        (name, total) -> {
-          try {
-            if (total.getAsLong() != 0) {
-              torn.merge(name, 1, Integer::sum);
-            }
-          } catch (StatusRuntimeException e) {
-            assertTrue(GrpcErrors.fromStatus(e).failure().retryable(), e::toString);
-          }
-        });
+    readers.forEach((name, total) -> {
+      try {
+        if (total.getAsLong() != 0) {
+          torn.merge(name, 1, Integer::sum);
+        }
+      } catch (StatusRuntimeException e) {
+        assertTrue(GrpcErrors.fromStatus(e).failure().retryable(), e::toString);
+      }
+    });
   }
 
   private static void split(ThreeNodes cluster, Runnable meanwhile) {

@@ -73,9 +73,8 @@ class TransactClusterTest {
       var done =
           CompletableFuture.allOf(
               IntStream.range(0, 120)
-                  .mapToObj(
-                      i ->
-                          CompletableFuture.runAsync(() -> transfer(i % 10, (i + 3) % 10), threads))
+                  .mapToObj(i ->
+                      CompletableFuture.runAsync(() -> transfer(i % 10, (i + 3) % 10), threads))
                   .toArray(CompletableFuture<?>[]::new));
       do {
         assertEquals(
@@ -96,13 +95,12 @@ class TransactClusterTest {
   void aWriterScansAndIncrementsAcrossASplit() {
     fill("writer", 1);
     AtomicInteger runs = new AtomicInteger();
-    client.transact(
-        tx -> {
-          tx.scan(accounts, "writer").forEach(row -> tx.increment(accounts, row.key(), 1));
-          if (runs.incrementAndGet() == 1) {
-            split(0);
-          }
-        });
+    client.transact(tx -> {
+      tx.scan(accounts, "writer").forEach(row -> tx.increment(accounts, row.key(), 1));
+      if (runs.incrementAndGet() == 1) {
+        split(0);
+      }
+    });
     assertEquals(Collections.nCopies(40, 2L), accounts.scan("writer").map(Entry::value).toList());
   }
 
@@ -111,15 +109,14 @@ class TransactClusterTest {
     fill("reader", 0);
     AtomicInteger runs = new AtomicInteger();
     List<Long> seen =
-        client.transactAndGet(
-            tx -> {
-              tx.get(accounts, "reader0");
-              if (runs.incrementAndGet() == 2) {
-                split(1);
-              }
-              fill("reader", runs.get());
-              return tx.scan(accounts, "reader").stream().map(Entry::value).toList();
-            });
+        client.transactAndGet(tx -> {
+          tx.get(accounts, "reader0");
+          if (runs.incrementAndGet() == 2) {
+            split(1);
+          }
+          fill("reader", runs.get());
+          return tx.scan(accounts, "reader").stream().map(Entry::value).toList();
+        });
     assertEquals(Collections.nCopies(40, 1L), seen);
   }
 
@@ -173,10 +170,9 @@ class TransactClusterTest {
   }
 
   private static void transfer(int from, int to) {
-    client.transact(
-        tx -> {
-          tx.put(accounts, KEYS.get(from), tx.get(accounts, KEYS.get(from)).orElseThrow() - 1);
-          tx.put(accounts, KEYS.get(to), tx.get(accounts, KEYS.get(to)).orElseThrow() + 1);
-        });
+    client.transact(tx -> {
+      tx.put(accounts, KEYS.get(from), tx.get(accounts, KEYS.get(from)).orElseThrow() - 1);
+      tx.put(accounts, KEYS.get(to), tx.get(accounts, KEYS.get(to)).orElseThrow() + 1);
+    });
   }
 }

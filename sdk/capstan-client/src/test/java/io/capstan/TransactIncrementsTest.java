@@ -59,23 +59,19 @@ class TransactIncrementsTest {
 
   private CompletableFuture<Boolean> buy(int buyer) {
     return client
-        .transactAsync(
-            tx ->
-                tx.get(rows, "order" + buyer)
-                    .thenApply(
-                        earlier -> {
-                          runs.incrementAndGet();
-                          tx.put(rows, "order" + buyer, 1L);
-                          tx.increment(rows, "stock", -1, Bounds.atLeast(0));
-                          return true;
-                        }))
-        .exceptionally(
-            failure -> {
-              assertEquals(
-                  "stock",
-                  assertInstanceOf(OutOfBoundsException.class, Futures.unwrap(failure)).key());
-              return false;
-            });
+        .transactAsync(tx ->
+            tx.get(rows, "order" + buyer)
+                .thenApply(earlier -> {
+                  runs.incrementAndGet();
+                  tx.put(rows, "order" + buyer, 1L);
+                  tx.increment(rows, "stock", -1, Bounds.atLeast(0));
+                  return true;
+                }))
+        .exceptionally(failure -> {
+          assertEquals(
+              "stock", assertInstanceOf(OutOfBoundsException.class, Futures.unwrap(failure)).key());
+          return false;
+        });
   }
 
   @Test
@@ -101,13 +97,12 @@ class TransactIncrementsTest {
   @Test
   void aBoundThatAStaleReadViolatesRunsTheBodyAgain() {
     rows.batch().put("price", 50L).put("wallet", 10L).commit();
-    client.transact(
-        tx -> {
-          tx.increment(rows, "wallet", -tx.get(rows, "price").orElseThrow(), Bounds.atLeast(0));
-          if (runs.incrementAndGet() == 1) {
-            other.keyspace("strong").put("price", "7");
-          }
-        });
+    client.transact(tx -> {
+      tx.increment(rows, "wallet", -tx.get(rows, "price").orElseThrow(), Bounds.atLeast(0));
+      if (runs.incrementAndGet() == 1) {
+        other.keyspace("strong").put("price", "7");
+      }
+    });
     assertEquals(Optional.of(3L), rows.get("wallet"));
   }
 
@@ -147,13 +142,12 @@ class TransactIncrementsTest {
         };
     var after =
         client
-            .transactAsync(
-                tx -> {
-                  inBody.run();
-                  return tx.entry(rows, "async")
-                      .thenRun(inBody)
-                      .thenRun(() -> tx.increment(rows, "async", 4));
-                })
+            .transactAsync(tx -> {
+              inBody.run();
+              return tx.entry(rows, "async")
+                  .thenRun(inBody)
+                  .thenRun(() -> tx.increment(rows, "async", 4));
+            })
             .thenApply(done -> rows.get("async"));
     assertEquals(Optional.of(4L), after.join());
   }
@@ -162,11 +156,10 @@ class TransactIncrementsTest {
   void cancelingTheFutureEndsTheAttempt() {
     CompletableFuture<AsyncTransactionContext> started = new CompletableFuture<>();
     CompletableFuture<Long> result =
-        client.transactAsync(
-            tx -> {
-              started.complete(tx);
-              return new CompletableFuture<>();
-            });
+        client.transactAsync(tx -> {
+          started.complete(tx);
+          return new CompletableFuture<>();
+        });
     AsyncTransactionContext tx = started.join();
     assertTrue(result.cancel(true) && result.isCancelled());
     assertThrows(IllegalStateException.class, () -> tx.delete(rows, "k"));

@@ -61,16 +61,15 @@ class TransactTest {
     Keyspace<String, Long> numbers = client.keyspace("numbers", Codec.utf8(), Codec.number());
     rows.put("own", "old");
     String result =
-        client.transactAndGet(
-            tx -> {
-              String old = tx.get(rows, "own").orElseThrow();
-              tx.delete(rows, "own");
-              tx.put(numbers, "own", tx.get(numbers, "own").orElse(7L), Duration.ofHours(1));
-              assertEquals(Optional.empty(), tx.get(rows, "own"));
-              assertEquals(Map.of("own", 7L), tx.getAll(numbers, List.of("own", "none", "none")));
-              assertFalse(other.keyspace("numbers").at(Level.STRONG).exists("own"));
-              return old;
-            });
+        client.transactAndGet(tx -> {
+          String old = tx.get(rows, "own").orElseThrow();
+          tx.delete(rows, "own");
+          tx.put(numbers, "own", tx.get(numbers, "own").orElse(7L), Duration.ofHours(1));
+          assertEquals(Optional.empty(), tx.get(rows, "own"));
+          assertEquals(Map.of("own", 7L), tx.getAll(numbers, List.of("own", "none", "none")));
+          assertFalse(other.keyspace("numbers").at(Level.STRONG).exists("own"));
+          return old;
+        });
     assertEquals("old", result);
     assertFalse(rows.exists("own"));
     assertEquals(Optional.of(7L), numbers.get("own"));
@@ -79,15 +78,14 @@ class TransactTest {
 
   @Test
   void aChangeOfARowThatWasOnlyReadRunsTheBodyAgain() {
-    client.transact(
-        tx -> {
-          Optional<String> source = tx.get(rows, "source");
-          if (runs.incrementAndGet() < 3) {
-            other.keyspace("strong").put("source", "v" + runs);
-          }
-          assertEquals(source, tx.get(rows, "source"));
-          tx.put(rows, "copy", source.orElse("absent"));
-        });
+    client.transact(tx -> {
+      Optional<String> source = tx.get(rows, "source");
+      if (runs.incrementAndGet() < 3) {
+        other.keyspace("strong").put("source", "v" + runs);
+      }
+      assertEquals(source, tx.get(rows, "source"));
+      tx.put(rows, "copy", source.orElse("absent"));
+    });
     assertEquals(3, runs.get());
     assertEquals(Optional.of("v2"), rows.get("copy"));
   }
@@ -96,16 +94,15 @@ class TransactTest {
   void aReaderFinishesAlthoughItsRowsChangeBetweenAllReads() {
     List<String> keys = keys("hot", 10);
     Set<Optional<String>> seen =
-        client.transactAndGet(
-            tx -> {
-              runs.incrementAndGet();
-              Set<Optional<String>> values = new HashSet<>();
-              for (String key : keys) {
-                values.add(tx.get(rows, key));
-                overwrite(keys, key + runs);
-              }
-              return values;
-            });
+        client.transactAndGet(tx -> {
+          runs.incrementAndGet();
+          Set<Optional<String>> values = new HashSet<>();
+          for (String key : keys) {
+            values.add(tx.get(rows, key));
+            overwrite(keys, key + runs);
+          }
+          return values;
+        });
     assertEquals(1, seen.size());
     assertEquals(2, runs.get());
   }
@@ -133,16 +130,14 @@ class TransactTest {
   void misuseIsRefused() {
     TransactionContext leaked = client.transactAndGet(tx -> tx);
     assertThrows(IllegalStateException.class, () -> leaked.put(rows, "k", "v"));
-    client.transact(
-        tx -> {
-          assertThrows(IllegalStateException.class, () -> client.transact(inner -> {}));
-          assertThrows(IllegalStateException.class, () -> rows.get("k"));
-          assertThrows(IllegalStateException.class, () -> rows.put("k", "v"));
-          assertThrows(IllegalStateException.class, () -> rows.scan().iterator().hasNext());
-          assertThrows(IllegalArgumentException.class, () -> tx.get(other.keyspace("strong"), "k"));
-          assertThrows(
-              IllegalArgumentException.class, () -> tx.get(rows.in(client.newSession()), "k"));
-        });
+    client.transact(tx -> {
+      assertThrows(IllegalStateException.class, () -> client.transact(inner -> {}));
+      assertThrows(IllegalStateException.class, () -> rows.get("k"));
+      assertThrows(IllegalStateException.class, () -> rows.put("k", "v"));
+      assertThrows(IllegalStateException.class, () -> rows.scan().iterator().hasNext());
+      assertThrows(IllegalArgumentException.class, () -> tx.get(other.keyspace("strong"), "k"));
+      assertThrows(IllegalArgumentException.class, () -> tx.get(rows.in(client.newSession()), "k"));
+    });
     assertFalse(rows.exists("k"));
   }
 

@@ -50,9 +50,8 @@ class UndecodableChangeTest {
         .consumer("worker", numbers)
         .fromOldest()
         .onFailure(test.failures::add)
-        .transact(
-            (tx, event) ->
-                tx.put(test.effects, "a", tx.get(test.effects, "a").orElse("") + describe(event)));
+        .transact((tx, event) ->
+            tx.put(test.effects, "a", tx.get(test.effects, "a").orElse("") + describe(event)));
     Await.untilPollingSlowly(
         "the changes are handled",
         () -> !test.failures.isEmpty() || test.consumer().lag().isZero());

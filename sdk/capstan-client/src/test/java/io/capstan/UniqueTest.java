@@ -40,11 +40,10 @@ class UniqueTest {
   }
 
   private static void register(String user, String address) {
-    client.transact(
-        tx -> {
-          tx.put(users, user, address);
-          emails.claim(tx, address, user);
-        });
+    client.transact(tx -> {
+      tx.put(users, user, address);
+      emails.claim(tx, address, user);
+    });
   }
 
   @Test
@@ -70,17 +69,16 @@ class UniqueTest {
     assertThrows(
         ValueTakenException.class,
         () ->
-            client.transact(
-                tx -> {
-                  attempts.incrementAndGet();
-                  emails.claim(tx, "raced@example.com", "slow");
-                  if (attempts.get() == 1) {
-                    CompletableFuture.runAsync(
-                            () -> register("fast", "raced@example.com"),
-                            task -> new Thread(task).start())
-                        .join();
-                  }
-                }));
+            client.transact(tx -> {
+              attempts.incrementAndGet();
+              emails.claim(tx, "raced@example.com", "slow");
+              if (attempts.get() == 1) {
+                CompletableFuture.runAsync(
+                        () -> register("fast", "raced@example.com"),
+                        task -> new Thread(task).start())
+                    .join();
+              }
+            }));
 
     assertEquals(2, attempts.get());
     assertEquals(Optional.of("fast"), emails.owner("raced@example.com"));
@@ -91,11 +89,10 @@ class UniqueTest {
     register("bob", "b@example.com");
     register("cy", "c@example.com");
 
-    client.transact(
-        tx ->
-            assertThrows(
-                ValueTakenException.class,
-                () -> emails.move(tx, "b@example.com", "c@example.com", "bob")));
+    client.transact(tx ->
+        assertThrows(
+            ValueTakenException.class,
+            () -> emails.move(tx, "b@example.com", "c@example.com", "bob")));
     assertEquals(Optional.of("bob"), emails.owner("b@example.com"));
     client.transact(tx -> emails.move(tx, "b@example.com", "b@example.com", "bob"));
     assertEquals(Optional.of("bob"), emails.owner("b@example.com"));

@@ -31,10 +31,8 @@ class UpdateTurnsTest {
     words =
         client
             .keyspace("words")
-            .siblings(
-                values ->
-                    String.join(
-                        " ", new TreeSet<>(List.of(String.join(" ", values).split(" ", -1)))));
+            .siblings(values ->
+                String.join(" ", new TreeSet<>(List.of(String.join(" ", values).split(" ", -1)))));
   }
 
   @AfterAll

@@ -58,11 +58,10 @@ class WatchConsumersTest {
     List<String> seen = new CopyOnWriteArrayList<>();
     WatchHandle handle =
         rows.watchPrefix("{slow}")
-            .listen(
-                change -> {
-                  seen.add(change.key());
-                  assertTrue(gate.join());
-                });
+            .listen(change -> {
+              seen.add(change.key());
+              assertTrue(gate.join());
+            });
     var puts = rows.history().transaction();
     keys.forEach(key -> puts.put(key, "v"));
     puts.commit();
@@ -80,10 +79,9 @@ class WatchConsumersTest {
     try (CapturedLog log = new CapturedLog();
         WatchHandle handle =
             rows.watch("fails")
-                .listen(
-                    change -> {
-                      throw new AssertionError(rows.at(Level.STRONG).get("fails").orElseThrow());
-                    })) {
+                .listen(change -> {
+                  throw new AssertionError(rows.at(Level.STRONG).get("fails").orElseThrow());
+                })) {
       rows.put("fails", "v");
       assertThrows(CompletionException.class, handle.ended().toCompletableFuture()::join);
       assertEquals("v", handle.failure().orElseThrow().getMessage());

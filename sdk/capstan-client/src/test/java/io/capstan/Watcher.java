@@ -33,13 +33,12 @@ final class Watcher implements Flow.Subscriber<Changes<String, String>>, AutoClo
       Changes<String, String> page = page();
       reached = page.next();
       page.changes()
-          .forEach(
-              change ->
-                  received.add(
-                      change
-                          .value()
-                          .map(value -> change.key() + "=" + value)
-                          .orElse("-" + change.key())));
+          .forEach(change ->
+              received.add(
+                  change
+                      .value()
+                      .map(value -> change.key() + "=" + value)
+                      .orElse("-" + change.key())));
     }
     return received;
   }

@@ -72,11 +72,10 @@ public final class CapstanAdapter implements KvAdapter {
   private static CompletionStage<Integer> count(Scanner scanner, int earlier) {
     return scanner
         .nextPage()
-        .thenCompose(
-            page -> {
-              int rows = earlier + page.rows().size();
-              return page.last() ? CompletableFuture.completedFuture(rows) : count(scanner, rows);
-            });
+        .thenCompose(page -> {
+          int rows = earlier + page.rows().size();
+          return page.last() ? CompletableFuture.completedFuture(rows) : count(scanner, rows);
+        });
   }
 
   @Override

@@ -21,14 +21,13 @@ final class SteadyWriter implements Runnable {
     // An exception would silently end the periodic task, so it counts as a failed write.
     CompletableFuture.completedStage(write)
         .thenCompose(start -> start.get().thenRun(() -> {}))
-        .whenComplete(
-            (result, failure) -> {
-              if (failure == null) {
-                waiter.complete(System.nanoTime());
-              } else {
-                failures.incrementAndGet();
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (failure == null) {
+            waiter.complete(System.nanoTime());
+          } else {
+            failures.incrementAndGet();
+          }
+        });
   }
 
   /** Returns the {@code nanoTime} of the first acknowledgment of a write sent after this call. */

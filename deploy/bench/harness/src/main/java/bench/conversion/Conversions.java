@@ -154,12 +154,11 @@ public final class Conversions {
           .redirectError(ProcessBuilder.Redirect.INHERIT)
           .start()
           .onExit()
-          .thenAccept(
-              process -> {
-                if (process.exitValue() != 0) {
-                  throw new IllegalStateException(command + " exited with " + process.exitValue());
-                }
-              });
+          .thenAccept(process -> {
+            if (process.exitValue() != 0) {
+              throw new IllegalStateException(command + " exited with " + process.exitValue());
+            }
+          });
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

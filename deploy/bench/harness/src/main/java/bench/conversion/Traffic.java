@@ -82,13 +82,12 @@ final class Traffic {
 
   private void track(CompletionStage<?> request, Runnable ended) {
     var unused =
-        request.whenComplete(
-            (response, failure) -> {
-              if (failure != null && failures.getAndIncrement() == 0) {
-                System.err.println("a request failed: " + failure);
-              }
-              ended.run();
-            });
+        request.whenComplete((response, failure) -> {
+          if (failure != null && failures.getAndIncrement() == 0) {
+            System.err.println("a request failed: " + failure);
+          }
+          ended.run();
+        });
   }
 
   private static byte[] key(int row) {

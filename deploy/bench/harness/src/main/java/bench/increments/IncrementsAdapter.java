@@ -54,12 +54,11 @@ public final class IncrementsAdapter extends Bank {
   @Override
   protected void openAccounts(Map<String, Long> balances) {
     ClusterView view = client.cluster().toCompletableFuture().join();
-    balances.forEach(
-        (account, balance) -> {
-          byte[] key = keyIn(keys.size() % SHARDS, account, view);
-          keys.put(account, key);
-          rows.put(key, Long.toString(balance).getBytes(UTF_8));
-        });
+    balances.forEach((account, balance) -> {
+      byte[] key = keyIn(keys.size() % SHARDS, account, view);
+      keys.put(account, key);
+      rows.put(key, Long.toString(balance).getBytes(UTF_8));
+    });
   }
 
   private static byte[] keyIn(int shard, String account, ClusterView view) {
@@ -81,23 +80,21 @@ public final class IncrementsAdapter extends Bank {
           rows.batchWrite(
               List.of(WriteOp.increment(debited, -amount), WriteOp.increment(credited, amount)));
     } else {
-      client.transact(
-          tx -> {
-            tx.increment(keyspace, debited, -amount);
-            tx.increment(keyspace, credited, amount);
-          });
+      client.transact(tx -> {
+        tx.increment(keyspace, debited, -amount);
+        tx.increment(keyspace, credited, amount);
+      });
     }
   }
 
   @Override
   protected Map<String, Long> balances() {
     Map<String, Long> balances = new HashMap<>();
-    keys.forEach(
-        (account, key) ->
-            rows.get(key)
-                .value()
-                .ifPresent(
-                    row -> balances.put(account, Long.parseLong(new String(row.bytes(), UTF_8)))));
+    keys.forEach((account, key) ->
+        rows.get(key)
+            .value()
+            .ifPresent(
+                row -> balances.put(account, Long.parseLong(new String(row.bytes(), UTF_8)))));
     return balances;
   }
 

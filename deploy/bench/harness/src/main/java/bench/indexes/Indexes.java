@@ -87,14 +87,13 @@ public final class Indexes {
     return client
         .admin()
         .provideIndexes(keyspace, List.of(index.build()), Duration.ofMinutes(30))
-        .thenApply(
-            indexes -> {
-              IndexStatus status = indexes.get(0);
-              if (!status.getReady() || status.getSkippedRows() > 0) {
-                throw new IllegalStateException("the index lacks rows: " + status);
-              }
-              return (System.nanoTime() - startNanos) / 1e9;
-            })
+        .thenApply(indexes -> {
+          IndexStatus status = indexes.get(0);
+          if (!status.getReady() || status.getSkippedRows() > 0) {
+            throw new IllegalStateException("the index lacks rows: " + status);
+          }
+          return (System.nanoTime() - startNanos) / 1e9;
+        })
         .toCompletableFuture();
   }
 

@@ -176,10 +176,8 @@ public final class Recipes {
     System.out.println(
         "| recipe | callers | clients | successes/s | ratio (range) | failures | requests | ratio | log entries | log bytes |");
     System.out.println("| --- |" + " ---: |".repeat(9));
-    results.forEach(
-        (each, samples) ->
-            print(
-                each, samples, Objects.requireNonNull(results.get(new Case(each.recipe(), 1, 1)))));
+    results.forEach((each, samples) ->
+        print(each, samples, Objects.requireNonNull(results.get(new Case(each.recipe(), 1, 1)))));
   }
 
   private static void print(Case measured, List<Sample> samples, List<Sample> alone) {

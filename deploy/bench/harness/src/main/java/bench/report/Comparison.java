@@ -140,8 +140,7 @@ record Comparison(Summary subject, Summary reference) {
     return reference
         .microsPerOperation("server_cpu")
         .filter(theirs -> theirs > 0)
-        .flatMap(
-            theirs ->
-                subject.microsPerOperation("server_cpu").map(ours -> ours / theirs / replicas()));
+        .flatMap(theirs ->
+            subject.microsPerOperation("server_cpu").map(ours -> ours / theirs / replicas()));
   }
 }

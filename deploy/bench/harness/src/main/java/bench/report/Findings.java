@@ -55,16 +55,15 @@ final class Findings {
   private static Stream<String> expiry(Comparison comparison) {
     double due = comparison.reference().throughput().median();
     return comparison.subject().overall("removed_s").stream()
-        .map(
-            removed ->
-                format(
-                    "%s removed %,.0f rows per second, **%.2f** of the rate at which they expired%s.",
-                    comparison.subject().series().describe(),
-                    removed,
-                    removed / due,
-                    removed < REMOVAL_SHARE_MIN * due
-                        ? ", so its ratio understates the cost of expiry at that rate"
-                        : ""));
+        .map(removed ->
+            format(
+                "%s removed %,.0f rows per second, **%.2f** of the rate at which they expired%s.",
+                comparison.subject().series().describe(),
+                removed,
+                removed / due,
+                removed < REMOVAL_SHARE_MIN * due
+                    ? ", so its ratio understates the cost of expiry at that rate"
+                    : ""));
   }
 
   private static Stream<String> backlog(Summary summary) {

@@ -152,14 +152,11 @@ final class MarkdownReport {
                 .flatMap(summary -> summary.samples().stream())
                 .flatMapToDouble(sample -> sample.number("other_cpu").stream()))
         .map(cores -> fixed(Math.max(0, cores.median()), 2))
-        .ifPresent(
-            cores ->
-                lines.addAll(
-                    List.of(
-                        "",
-                        "Waiting clusters and other processes used a median of "
-                            + cores
-                            + " cores.")));
+        .ifPresent(cores ->
+            lines.addAll(
+                List.of(
+                    "",
+                    "Waiting clusters and other processes used a median of " + cores + " cores.")));
   }
 
   private void addNoiseWarning(List<Summary> summaries) {

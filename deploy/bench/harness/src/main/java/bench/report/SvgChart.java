@@ -38,7 +38,8 @@ final class SvgChart {
           text, .ink { fill: #f0f6fc } .muted { fill: #9198a1 }
           .page { fill: #0d1117 } .grid { fill: #3d444d }
         }
-      </style>""";
+      </style>\
+      """;
 
   private final List<String> lines = new ArrayList<>();
 

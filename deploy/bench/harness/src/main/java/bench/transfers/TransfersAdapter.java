@@ -46,12 +46,11 @@ public final class TransfersAdapter extends Bank {
 
   @Override
   protected void transfer(String from, String to, long amount) {
-    client.transact(
-        tx -> {
-          Map<String, Long> before = tx.getAll(accounts, List.of(from, to));
-          tx.put(accounts, from, balance(before, from) - amount);
-          tx.put(accounts, to, balance(before, to) + amount);
-        });
+    client.transact(tx -> {
+      Map<String, Long> before = tx.getAll(accounts, List.of(from, to));
+      tx.put(accounts, from, balance(before, from) - amount);
+      tx.put(accounts, to, balance(before, to) + amount);
+    });
   }
 
   @Override

@@ -33,10 +33,9 @@ class SteadyWriterTest {
   @Test
   void aWriteThatThrowsCountsAsFailed() {
     var throwing =
-        new SteadyWriter(
-            () -> {
-              throw new IllegalStateException("scripted");
-            });
+        new SteadyWriter(() -> {
+          throw new IllegalStateException("scripted");
+        });
     throwing.run();
     assertEquals(1, throwing.takeFailures());
   }

@@ -26,7 +26,8 @@ class HookGainsTest {
     String idle =
         """
         {"label":"strong","hooks":"h","side":"%s","mix":"idle","dist":"uniform","c":0,\
-        "ops_s":0,"p50_us":0,"p99_us":0,"server_cpu":%s,"wakeups_s":%d}""";
+        "ops_s":0,"p50_us":0,"p99_us":0,"server_cpu":%s,"wakeups_s":%d}\
+        """;
     List<String> lines = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       lines.addAll(List.of(idle.formatted("on", 0.09, 400), idle.formatted("off", 0.1, 500)));
@@ -40,8 +41,9 @@ class HookGainsTest {
 
   private static String line(String side, int throughput) {
     return """
-        {"label":"strong","hooks":"checksum","side":"%s","mix":"put","dist":"uniform","c":1,\
-        "ops_s":%d,"p50_us":900,"p99_us":3000,"server_cpu":1.5,"wakeups_s":14000}"""
+    {"label":"strong","hooks":"checksum","side":"%s","mix":"put","dist":"uniform","c":1,\
+    "ops_s":%d,"p50_us":900,"p99_us":3000,"server_cpu":1.5,"wakeups_s":14000}\
+    """
         .formatted(side, throughput);
   }
 }

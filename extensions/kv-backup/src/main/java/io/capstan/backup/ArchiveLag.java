@@ -49,13 +49,12 @@ final class ArchiveLag implements AutoCloseable {
     var text = new StringBuilder();
     text.append("# HELP " + METRIC + " The age of the latest restorable time.\n");
     text.append("# TYPE " + METRIC + " gauge\n");
-    restorableMillis.forEach(
-        (keyspace, millis) ->
-            text.append(METRIC + "{keyspace=\"")
-                .append(keyspace)
-                .append("\"} ")
-                .append(Math.max(0, clock.millis() - millis) / 1e3)
-                .append('\n'));
+    restorableMillis.forEach((keyspace, millis) ->
+        text.append(METRIC + "{keyspace=\"")
+            .append(keyspace)
+            .append("\"} ")
+            .append(Math.max(0, clock.millis() - millis) / 1e3)
+            .append('\n'));
     return text.toString();
   }
 

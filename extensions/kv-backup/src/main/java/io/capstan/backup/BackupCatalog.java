@@ -55,9 +55,8 @@ record BackupCatalog(List<BackupManifest> backups) {
 
   /** Returns the backups that have one of the keyspaces, or all backups if none is named. */
   BackupCatalog withAny(Collection<String> names) {
-    return where(
-        backup ->
-            names.isEmpty() || names.stream().anyMatch(name -> keyspace(backup, name).isPresent()));
+    return where(backup ->
+        names.isEmpty() || names.stream().anyMatch(name -> keyspace(backup, name).isPresent()));
   }
 
   Optional<BackupManifest> latest() {

@@ -119,10 +119,8 @@ final class CreateCommand implements Callable<Integer> {
         done =
             backups
                 .storage()
-                .whileLocked(
-                    () ->
-                        new BackupRun(client, backups, without, Clocks.system(), stop, progress)
-                            .run());
+                .whileLocked(() ->
+                    new BackupRun(client, backups, without, Clocks.system(), stop, progress).run());
       } catch (CommandFailed | CapstanException e) {
         if (!stop.asked()) {
           throw e;

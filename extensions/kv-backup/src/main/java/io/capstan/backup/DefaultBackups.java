@@ -106,16 +106,13 @@ final class DefaultBackups {
     }
     lastBackups
         .keySet()
-        .removeIf(
-            each ->
-                !each.equals(latest.keyspace().getIncarnation())
-                    && !each.equals(scheduled.orElse(null))
-                    && points
-                        .windowsOf(name)
-                        .noneMatch(
-                            window ->
-                                !window.isEmpty()
-                                    && each.equals(window.keyspace().getIncarnation())));
+        .removeIf(each ->
+            !each.equals(latest.keyspace().getIncarnation())
+                && !each.equals(scheduled.orElse(null))
+                && points
+                    .windowsOf(name)
+                    .noneMatch(window ->
+                        !window.isEmpty() && each.equals(window.keyspace().getIncarnation())));
     if (lastBackups.size() > 1) {
       throw CommandFailed.usage(
           "\"latest\" is ambiguous: keyspace \"%s\" was converted, replaced, or dropped and created again; the last backup of each, oldest first: %s"

@@ -62,9 +62,8 @@ final class DropWatch implements AutoCloseable {
 
   synchronized List<Drop> drops() {
     List<Drop> drops = new ArrayList<>();
-    waiting.forEach(
-        (node, all) ->
-            all.forEach(drop -> drops.add(new Drop(node, drop.getId(), drop.getKeyspacesList()))));
+    waiting.forEach((node, all) ->
+        all.forEach(drop -> drops.add(new Drop(node, drop.getId(), drop.getKeyspacesList()))));
     return drops;
   }
 

@@ -41,11 +41,9 @@ final class FeedMarks {
           mark.putSequences(chain, archive.sequence(chain));
         }
         end(keyspace)
-            .ifPresent(
-                end ->
-                    marks.put(
-                        keyspace,
-                        mark.setBookmark(end.bookmark()).setResetMillis(end.resetMillis())));
+            .ifPresent(end ->
+                marks.put(
+                    keyspace, mark.setBookmark(end.bookmark()).setResetMillis(end.resetMillis())));
       }
     }
   }

@@ -75,12 +75,11 @@ final class FileRestore implements AutoCloseable {
   static boolean isSourceOf(BackupManifest backup, Keyspace target) {
     return target.hasLoad()
         && backup.getCluster().getKeyspacesList().stream()
-            .anyMatch(
-                source ->
-                    target
-                        .getLoad()
-                        .getSource()
-                        .startsWith(sourceOf(backup, source, Optional.empty())));
+            .anyMatch(source ->
+                target
+                    .getLoad()
+                    .getSource()
+                    .startsWith(sourceOf(backup, source, Optional.empty())));
   }
 
   /** Returns true if an earlier command began to restore {@code source} under this name. */

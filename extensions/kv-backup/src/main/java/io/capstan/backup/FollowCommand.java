@@ -184,10 +184,9 @@ final class FollowCommand implements Callable<Integer> {
       Keyspace keyspace =
           cluster
               .keyspace(name)
-              .orElseThrow(
-                  () ->
-                      CommandFailed.usage(
-                          "there is no keyspace \"" + name + "\"", "see: kv keyspace list"));
+              .orElseThrow(() ->
+                  CommandFailed.usage(
+                      "there is no keyspace \"" + name + "\"", "see: kv keyspace list"));
       if (!FeedOptions.isOn(keyspace)) {
         throw CommandFailed.usage(
             FeedSource.whyMissing(keyspace) + ", so it cannot be archived", hint);
@@ -201,9 +200,8 @@ final class FollowCommand implements Callable<Integer> {
     } else if (wanted.isEmpty()) {
       cluster.keyspaces().stream()
           .filter(keyspace -> !FeedOptions.isOn(keyspace))
-          .forEach(
-              keyspace ->
-                  terminal.say(FeedSource.whyMissing(keyspace) + ", so it is not archived"));
+          .forEach(keyspace ->
+              terminal.say(FeedSource.whyMissing(keyspace) + ", so it is not archived"));
     }
   }
 
@@ -244,9 +242,8 @@ final class FollowCommand implements Callable<Integer> {
         }
       }
       removeFailedAttempts(backups, await(client.cluster()));
-      return storage.whileLocked(
-          () ->
-              new BackupRun(client, backups, without, Clocks.system(), stop, progress).runAsBase());
+      return storage.whileLocked(() ->
+          new BackupRun(client, backups, without, Clocks.system(), stop, progress).runAsBase());
     } catch (IOException e) {
       throw storage.failure(e);
     }

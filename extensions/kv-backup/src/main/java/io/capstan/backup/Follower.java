@@ -189,10 +189,9 @@ final class Follower {
         retired.add(each.getKey());
       }
     }
-    feeds.forEach(
-        (prefix, keyspace) ->
-            archivers.computeIfAbsent(
-                prefix, unused -> new FeedArchiver(client, keyspace, prefix, backups, terminal)));
+    feeds.forEach((prefix, keyspace) ->
+        archivers.computeIfAbsent(
+            prefix, unused -> new FeedArchiver(client, keyspace, prefix, backups, terminal)));
     List<String> names = wanted.expected(cluster);
     expected = names.size();
     lag.track(names.isEmpty() ? feeds.values().stream().map(Keyspace::getName).toList() : names);
@@ -247,12 +246,11 @@ final class Follower {
     backups.windows().stream()
         .filter(window -> window.chain().name().equals(chain) && !window.isEmpty())
         .max(Comparator.comparingLong(Window::untilMillis))
-        .ifPresent(
-            last ->
-                terminal.warn(
-                    "keyspace \"%s\" was dropped or replaced, or converted, while this follower was not running, so its changes after %s cannot be restored"
-                        .formatted(
-                            last.keyspace().getName(), Instant.ofEpochMilli(last.untilMillis()))));
+        .ifPresent(last ->
+            terminal.warn(
+                "keyspace \"%s\" was dropped or replaced, or converted, while this follower was not running, so its changes after %s cannot be restored"
+                    .formatted(
+                        last.keyspace().getName(), Instant.ofEpochMilli(last.untilMillis()))));
   }
 
   private static List<String> prefixes(ClusterView cluster) {
@@ -268,11 +266,10 @@ final class Follower {
             ? "was converted"
             : cluster
                 .keyspace(archiver.name())
-                .map(
-                    now ->
-                        FeedOptions.isOn(now)
-                            ? "was replaced, restored or recovered, or its feed was restarted"
-                            : "no longer has a change feed")
+                .map(now ->
+                    FeedOptions.isOn(now)
+                        ? "was replaced, restored or recovered, or its feed was restarted"
+                        : "no longer has a change feed")
                 .orElse("was dropped");
     terminal.warn(
         "keyspace \"%s\" %s, which ends its restorable window".formatted(archiver.name(), reason));

@@ -28,17 +28,15 @@ record IndexRestore(CapstanClient client, Retries retries) {
     for (IndexDefinition index : plan.indexes()) {
       if (!present.contains(index)) {
         retries
-            .get(
-                () ->
-                    SettingsRestore.refusalOf(
-                        admin.createIndex(
-                            name, index.getName(), index.getFieldsList(), admin.deadline())))
-            .ifPresent(
-                reason ->
-                    warn(
-                        live,
-                        "index %s: %s; to add it, run: %s"
-                            .formatted(index.getName(), reason, IndexText.creation(live, index))));
+            .get(() ->
+                SettingsRestore.refusalOf(
+                    admin.createIndex(
+                        name, index.getName(), index.getFieldsList(), admin.deadline())))
+            .ifPresent(reason ->
+                warn(
+                    live,
+                    "index %s: %s; to add it, run: %s"
+                        .formatted(index.getName(), reason, IndexText.creation(live, index))));
       }
     }
   }

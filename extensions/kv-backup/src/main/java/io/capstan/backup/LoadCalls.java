@@ -135,14 +135,13 @@ final class LoadCalls {
         .filter(node -> suspendedUntil.getOrDefault(node, start) - start <= 0)
         .forEach(node -> sent.put(node, admin.load(cluster, node, request)));
     Map<String, LoadResponse> responses = new LinkedHashMap<>();
-    sent.forEach(
-        (node, response) -> {
-          try {
-            responses.put(node, Calls.await(response));
-          } catch (CapstanException e) {
-            failed(node, e, start);
-          }
-        });
+    sent.forEach((node, response) -> {
+      try {
+        responses.put(node, Calls.await(response));
+      } catch (CapstanException e) {
+        failed(node, e, start);
+      }
+    });
     return responses;
   }
 

@@ -52,10 +52,9 @@ final class Manifests {
     }
     if (!cluster.regions().isEmpty()
         || cluster.keyspaces().stream()
-            .anyMatch(
-                each ->
-                    KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
-                        || FeedOptions.isOn(each))) {
+            .anyMatch(each ->
+                KeyspaceIncarnations.hasEventualTags(each.getIncarnation())
+                    || FeedOptions.isOn(each))) {
       return FORMAT_WITH_FEEDS;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
@@ -119,14 +118,13 @@ final class Manifests {
             .replace("\n  15: ", "\n  replication: ");
     return NUMBERED_POLICY
         .matcher(named)
-        .replaceFirst(
-            policy ->
-                "\n  shard_policy {"
-                    + policy
-                        .group(1)
-                        .replace(" 1: ", " activation: ")
-                        .replace(" 2: ", " earlier_clients: ")
-                        .replace(" 3: ", " seen_millis: "));
+        .replaceFirst(policy ->
+            "\n  shard_policy {"
+                + policy
+                    .group(1)
+                    .replace(" 1: ", " activation: ")
+                    .replace(" 2: ", " earlier_clients: ")
+                    .replace(" 3: ", " seen_millis: "));
   }
 
   /** Names the fields of regions, which releases 2 and 3 write as numbers. */
@@ -136,12 +134,11 @@ final class Manifests {
             .replace("\n  18: \"", "\n  leader_regions: \"");
     return NUMBERED_REGION
         .matcher(named)
-        .replaceAll(
-            region ->
-                "\n  regions { name: "
-                    + Matcher.quoteReplacement(region.group(1))
-                        .replace(" 2: ", " replicas: ")
-                        .replace(" 3: ", " filling: "));
+        .replaceAll(region ->
+            "\n  regions { name: "
+                + Matcher.quoteReplacement(region.group(1))
+                    .replace(" 2: ", " replicas: ")
+                    .replace(" 3: ", " filling: "));
   }
 
   /**

@@ -54,26 +54,22 @@ record Omissions(BackupCatalog backups, List<Window> windows, boolean usesArchiv
     named
         .where(backup -> !BackupCatalog.has(backup, source.keyspace()))
         .latest()
-        .ifPresent(
-            backup ->
-                omitted.add(
-                    "the state %s a replacement or drop, in backup %s"
-                        .formatted(
-                            backup.getId().compareTo(source.backup().getId()) < 0
-                                ? "before"
-                                : "after",
-                            backup.getId())));
+        .ifPresent(backup ->
+            omitted.add(
+                "the state %s a replacement or drop, in backup %s"
+                    .formatted(
+                        backup.getId().compareTo(source.backup().getId()) < 0 ? "before" : "after",
+                        backup.getId())));
     return omitted;
   }
 
   private Optional<String> laterChanges(RestoreSource source) {
     Optional<Window> last =
         windows.stream()
-            .filter(
-                window ->
-                    window.keyspace().getIncarnation() == source.keyspace().getIncarnation()
-                        && !window.isEmpty()
-                        && window.untilMillis() >= source.millis())
+            .filter(window ->
+                window.keyspace().getIncarnation() == source.keyspace().getIncarnation()
+                    && !window.isEmpty()
+                    && window.untilMillis() >= source.millis())
             .max(Comparator.comparingLong(Window::untilMillis));
     if (last.isEmpty()) {
       return usesArchive

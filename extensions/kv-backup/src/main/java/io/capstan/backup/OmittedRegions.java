@@ -13,21 +13,17 @@ final class OmittedRegions {
   static List<String> warnings(ClusterView cluster, Collection<String> without) {
     return cluster.toProto().getRegionsList().stream()
         .map(Region::getName)
-        .filter(
-            region ->
-                cluster.toProto().getSliceReplicasList().stream()
-                    .map(
-                        slice ->
-                            slice.getReplicasList().stream()
-                                .filter(id -> cluster.regionOf(id).equals(region))
-                                .toList())
-                    .anyMatch(
-                        local ->
-                            local.stream().filter(without::contains).count() > local.size() / 2))
-        .map(
-            region ->
-                "this backup omits a majority of region %s: it lacks the writes at local-majority that had not left that region"
-                    .formatted(region))
+        .filter(region ->
+            cluster.toProto().getSliceReplicasList().stream()
+                .map(slice ->
+                    slice.getReplicasList().stream()
+                        .filter(id -> cluster.regionOf(id).equals(region))
+                        .toList())
+                .anyMatch(
+                    local -> local.stream().filter(without::contains).count() > local.size() / 2))
+        .map(region ->
+            "this backup omits a majority of region %s: it lacks the writes at local-majority that had not left that region"
+                .formatted(region))
         .toList();
   }
 }

@@ -116,12 +116,10 @@ final class OpenBackup implements AutoCloseable, RestoredKeyspace.Contents {
     List<Integer> shards =
         layout.parts(keyspace).stream().map(part -> part.shard().getId()).toList();
     return storesOf(keyspace).stream()
-        .flatMap(
-            open ->
-                open.checkpoint().getShardsList().stream()
-                    .filter(shards::contains)
-                    .flatMap(
-                        shard -> AppliedRecords.read(open.view(), new ShardKeys(shard)).stream()))
+        .flatMap(open ->
+            open.checkpoint().getShardsList().stream()
+                .filter(shards::contains)
+                .flatMap(shard -> AppliedRecords.read(open.view(), new ShardKeys(shard)).stream()))
         .mapToLong(AppliedRecord::getCommitClockMillis)
         .max()
         .orElse(0);
@@ -182,11 +180,10 @@ final class OpenBackup implements AutoCloseable, RestoredKeyspace.Contents {
 
   private List<KeyspaceRows.Source> slices(Keyspace keyspace, Predicate<Integer> wanted) {
     return storesOf(keyspace).stream()
-        .map(
-            open ->
-                new KeyspaceRows.Source(
-                    open.view(),
-                    open.checkpoint().getShardsList().stream().filter(wanted).sorted().toList()))
+        .map(open ->
+            new KeyspaceRows.Source(
+                open.view(),
+                open.checkpoint().getShardsList().stream().filter(wanted).sorted().toList()))
         .toList();
   }
 

@@ -55,15 +55,14 @@ final class OpenSources implements AutoCloseable {
   List<RestoredKeyspace> withConsumers(RestorePlan plan) {
     return plan.sources().stream()
         .filter(source -> ConsumerRestore.mayStoreConsumers(source.keyspace()))
-        .map(
-            source ->
-                new RestoredKeyspace(
-                    source.keyspace(),
-                    plan.target(source),
-                    source.backup(),
-                    source.window(),
-                    source.millis(),
-                    of(source.keyspace())))
+        .map(source ->
+            new RestoredKeyspace(
+                source.keyspace(),
+                plan.target(source),
+                source.backup(),
+                source.window(),
+                source.millis(),
+                of(source.keyspace())))
         .toList();
   }
 

@@ -56,11 +56,9 @@ record PlanOutput(
     }
     Map<String, List<String>> keyspaces = new LinkedHashMap<>();
     plan.leftOut()
-        .forEach(
-            (name, texts) ->
-                texts.forEach(
-                    text ->
-                        keyspaces.computeIfAbsent(text, unused -> new ArrayList<>()).add(name)));
+        .forEach((name, texts) ->
+            texts.forEach(
+                text -> keyspaces.computeIfAbsent(text, unused -> new ArrayList<>()).add(name)));
     keyspaces.forEach(
         (text, names) -> out.println("left out of " + String.join(", ", names) + ": " + text));
     if (!users.leftOut().isEmpty()) {
@@ -89,19 +87,18 @@ record PlanOutput(
     Map<String, RestoreSource> sources = new LinkedHashMap<>();
     plan.sources().forEach(source -> sources.put(source.name(), source));
     plan.leftOut()
-        .forEach(
-            (name, texts) ->
-                JsonWriter.print(
-                    out,
-                    json -> {
-                      RestoreSource source = sources.get(name);
-                      json.field("keyspace", name)
-                          .field("action", source == null ? "none" : action(source));
-                      if (source != null) {
-                        write(source, json);
-                      }
-                      json.array("left_out", texts);
-                    }));
+        .forEach((name, texts) ->
+            JsonWriter.print(
+                out,
+                json -> {
+                  RestoreSource source = sources.get(name);
+                  json.field("keyspace", name)
+                      .field("action", source == null ? "none" : action(source));
+                  if (source != null) {
+                    write(source, json);
+                  }
+                  json.array("left_out", texts);
+                }));
     consumers.printJson(out);
     JsonWriter.print(
         out,

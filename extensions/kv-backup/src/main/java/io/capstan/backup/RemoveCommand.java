@@ -51,14 +51,13 @@ final class RemoveCommand implements Callable<Integer> {
       chosen.forEach(backups::requireId);
       backups.lock(LockMode.DELETE, terminal);
       var unused =
-          storage.whileLocked(
-              () -> {
-                if (!force) {
-                  requireUnneeded(backups);
-                }
-                remove(terminal, backups, chosen);
-                return true;
-              });
+          storage.whileLocked(() -> {
+            if (!force) {
+              requireUnneeded(backups);
+            }
+            remove(terminal, backups, chosen);
+            return true;
+          });
     } catch (IOException e) {
       throw storage.failure(e);
     }

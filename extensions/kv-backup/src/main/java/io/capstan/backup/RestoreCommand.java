@@ -337,9 +337,8 @@ final class RestoreCommand implements Callable<Integer> {
       // The backup's own cluster has running clients, and --overwrite promises to keep rows.
       boolean mayRecreate = !sameCluster && !overwrite;
       plan.targets()
-          .forEach(
-              (keyspace, name) ->
-                  retries.run(() -> settings.applyToExisting(keyspace, name, mayRecreate)));
+          .forEach((keyspace, name) ->
+              retries.run(() -> settings.applyToExisting(keyspace, name, mayRecreate)));
     }
   }
 

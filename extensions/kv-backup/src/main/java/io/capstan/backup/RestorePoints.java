@@ -84,11 +84,10 @@ final class RestorePoints {
     names.forEach(name -> requireOneState(name, millis));
     List<RestoreSource> sources =
         names.stream()
-            .map(
-                name ->
-                    containing(name, millis)
-                        .max(Comparator.comparing(window -> window.backup().getId()))
-                        .orElseThrow())
+            .map(name ->
+                containing(name, millis)
+                    .max(Comparator.comparing(window -> window.backup().getId()))
+                    .orElseThrow())
             .map(window -> RestoreSource.of(window, millis))
             .toList();
     if (sources.stream().map(each -> Manifests.cluster(each.backup())).distinct().count() > 1) {
@@ -128,10 +127,9 @@ final class RestorePoints {
   private boolean mayReach(String name, long millis, Instant now) {
     return endOf(name) < millis
         && windowsOf(name)
-            .anyMatch(
-                window ->
-                    window.fromMillis() <= millis
-                        && window.untilMillis() > now.minus(FRESH).toEpochMilli());
+            .anyMatch(window ->
+                window.fromMillis() <= millis
+                    && window.untilMillis() > now.minus(FRESH).toEpochMilli());
   }
 
   private void requireOneState(String name, long millis) {
@@ -162,17 +160,15 @@ final class RestorePoints {
     String follow = repository.command("follow") + " --once";
     if (before.isEmpty()) {
       return after
-          .map(
-              first ->
-                  CommandFailed.usage(
-                      "%s is before the restorable window of keyspace \"%s\", which is %s"
-                          .formatted(time, name, first),
-                      listHint()))
-          .orElseGet(
-              () ->
-                  CommandFailed.usage(
-                      "keyspace \"%s\" has no restorable window yet".formatted(name),
-                      "run: " + follow));
+          .map(first ->
+              CommandFailed.usage(
+                  "%s is before the restorable window of keyspace \"%s\", which is %s"
+                      .formatted(time, name, first),
+                  listHint()))
+          .orElseGet(() ->
+              CommandFailed.usage(
+                  "keyspace \"%s\" has no restorable window yet".formatted(name),
+                  "run: " + follow));
     }
     if (before.get().hasWrongClock()) {
       return Overlay.ambiguous(time, name);

@@ -96,9 +96,8 @@ record RetentionPolicy(int keep, @Nullable Duration reach) {
 
   private static Map<String, String> restoreSources(Contents contents) {
     return contents.backups().stream()
-        .filter(
-            backup ->
-                contents.live().stream().anyMatch(target -> FileRestore.isSourceOf(backup, target)))
+        .filter(backup ->
+            contents.live().stream().anyMatch(target -> FileRestore.isSourceOf(backup, target)))
         .collect(
             Collectors.toMap(
                 BackupManifest::getId, backup -> "because an unfinished restore needs it"));
@@ -145,10 +144,9 @@ record RetentionPolicy(int keep, @Nullable Duration reach) {
   private ToLongFunction<Window> horizon(List<Window> windows, BackupManifest created) {
     long now = Instant.parse(created.getEnded()).toEpochMilli();
     Map<String, Long> retention = new HashMap<>();
-    windows.forEach(
-        window ->
-            retention.merge(
-                window.feed(), window.keyspace().getFeed().getRetentionMillis(), Math::max));
+    windows.forEach(window ->
+        retention.merge(
+            window.feed(), window.keyspace().getFeed().getRetentionMillis(), Math::max));
     return window ->
         now - (reach != null ? reach.toMillis() : retention.getOrDefault(window.feed(), 0L));
   }

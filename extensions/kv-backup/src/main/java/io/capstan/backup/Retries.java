@@ -23,11 +23,10 @@ record Retries(Duration timeout, Terminal terminal, BooleanSupplier stopped)
   @Override
   public void run(Runnable step) {
     var unused =
-        get(
-            () -> {
-              step.run();
-              return true;
-            });
+        get(() -> {
+          step.run();
+          return true;
+        });
   }
 
   /** Returns the step's result, or throws its last failure. */

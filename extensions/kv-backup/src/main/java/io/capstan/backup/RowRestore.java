@@ -99,10 +99,9 @@ final class RowRestore {
     }
     ClusterView cluster = await(client.admin().latestCluster());
     bound.values().stream()
-        .filter(
-            target ->
-                cluster.keyspace(target.getName()).map(Keyspace::getIncarnation).orElse(0)
-                    != target.getIncarnation())
+        .filter(target ->
+            cluster.keyspace(target.getName()).map(Keyspace::getIncarnation).orElse(0)
+                != target.getIncarnation())
         .forEach(target -> TargetKeyspaces.requireUnchanged(client, target));
   }
 
@@ -326,17 +325,16 @@ final class RowRestore {
     replacements.forEach(each -> bound.remove(each.staging().getName()));
     // Raise the versions again, above any that the live keyspaces issued during the load.
     // A retry repeats that, unless the swap that timed out has taken effect.
-    retries.run(
-        () -> {
-          ClusterView cluster = await(client.admin().latestCluster());
-          for (Replacement each : replacements) {
-            String staging = each.staging().getName();
-            if (cluster.keyspace(staging).isPresent()) {
-              versions.raiseReplacement(each.source(), staging, each.name());
-            }
-          }
-          var unused = await(request.get());
-        });
+    retries.run(() -> {
+      ClusterView cluster = await(client.admin().latestCluster());
+      for (Replacement each : replacements) {
+        String staging = each.staging().getName();
+        if (cluster.keyspace(staging).isPresent()) {
+          versions.raiseReplacement(each.source(), staging, each.name());
+        }
+      }
+      var unused = await(request.get());
+    });
     replacements.forEach(each -> print(each.name(), each.restored()));
   }
 

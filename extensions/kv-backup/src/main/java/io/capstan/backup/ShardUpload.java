@@ -143,15 +143,14 @@ final class ShardUpload {
   private LoadPosition deliver(RowFile.Built file, CompletableFuture<LoadPosition> before)
       throws IOException {
     LoadPosition position =
-        calls.retrying(
-            view -> {
-              Set<String> holders = stage(view, file);
-              var commit =
-                  LoadRequest.newBuilder()
-                      .setFile(file.name())
-                      .setCommitAfter(before.join().getLastKey());
-              return calls.askAny(view, holders, commit.build()).getPosition();
-            });
+        calls.retrying(view -> {
+          Set<String> holders = stage(view, file);
+          var commit =
+              LoadRequest.newBuilder()
+                  .setFile(file.name())
+                  .setCommitAfter(before.join().getLastKey());
+          return calls.askAny(view, holders, commit.build()).getPosition();
+        });
     if (!position.getLastKey().equals(file.lastKey())) {
       throw CommandFailed.unavailable(
           "another command has restored rows of keyspace \"%s\" meanwhile"
@@ -182,9 +181,7 @@ final class ShardUpload {
   static boolean canCommit(Shard shard, Set<String> holders) {
     return Stream.of(shard.getReplicasList(), shard.getNextReplicasList())
         .filter(voters -> !voters.isEmpty())
-        .allMatch(
-            voters ->
-                voters.stream().filter(holders::contains).count()
-                    >= Quorums.majority(voters.size()));
+        .allMatch(voters ->
+            voters.stream().filter(holders::contains).count() >= Quorums.majority(voters.size()));
   }
 }

@@ -34,10 +34,9 @@ final class SharedMemory {
       return Optional.empty();
     }
     return Optional.of(candidate)
-        .filter(
-            directory ->
-                directory.toFile().getUsableSpace() >= SPACE_BYTES_MIN
-                    && memoryBytes() >= MEMORY_BYTES_MIN);
+        .filter(directory ->
+            directory.toFile().getUsableSpace() >= SPACE_BYTES_MIN
+                && memoryBytes() >= MEMORY_BYTES_MIN);
   }
 
   private static long memoryBytes() {

@@ -129,14 +129,13 @@ final class SliceUpload {
       LoadRequest request = LoadRequest.newBuilder().setFile(slice).setGetPosition(true).build();
       calls
           .askAll(view, holders.all(), request)
-          .forEach(
-              (node, response) -> {
-                if (response.getPosition().getComplete()) {
-                  complete.put(node, response.getPosition());
-                } else {
-                  receivers.add(node);
-                }
-              });
+          .forEach((node, response) -> {
+            if (response.getPosition().getComplete()) {
+              complete.put(node, response.getPosition());
+            } else {
+              receivers.add(node);
+            }
+          });
       requireQuorum();
     }
 

@@ -25,12 +25,11 @@ final class SlowNodes {
    */
   <T> CompletionStage<T> time(String node, CompletionStage<T> call) {
     long start = ticker.nanos();
-    return call.whenComplete(
-        (result, failure) -> {
-          if (ticker.nanos() - start > limit.toNanos()) {
-            avoid(node);
-          }
-        });
+    return call.whenComplete((result, failure) -> {
+      if (ticker.nanos() - start > limit.toNanos()) {
+        avoid(node);
+      }
+    });
   }
 
   /** Counts an overrun, so that later passes prefer other nodes. */

@@ -270,13 +270,12 @@ final class SourceChoice {
             .where(backup -> !repository.isBase(backup))
             .latest()
             .or(suitable::latest)
-            .map(
-                backup ->
-                    "to take those from a backup instead, name it: %s %s%s"
-                        .formatted(
-                            repository.command("restore"),
-                            backup.getId(),
-                            request.options() + (others.isEmpty() ? "" : request.at())))
+            .map(backup ->
+                "to take those from a backup instead, name it: %s %s%s"
+                    .formatted(
+                        repository.command("restore"),
+                        backup.getId(),
+                        request.options() + (others.isEmpty() ? "" : request.at())))
             .orElse("no backup has those at that time; see: " + repository.command("list"));
     return CommandFailed.usage(
         missing.stream()
@@ -294,12 +293,10 @@ final class SourceChoice {
         .latest()
         .flatMap(backup -> BackupCatalog.keyspace(backup, name))
         .or(() -> live.keyspace(name))
-        .map(
-            keyspace ->
-                FeedOptions.isOn(keyspace) || hasFeed(name)
-                    ? "keyspace \"%s\" has no archived changes after an intact backup"
-                        .formatted(name)
-                    : FeedSource.whyMissing(keyspace))
+        .map(keyspace ->
+            FeedOptions.isOn(keyspace) || hasFeed(name)
+                ? "keyspace \"%s\" has no archived changes after an intact backup".formatted(name)
+                : FeedSource.whyMissing(keyspace))
         .orElse("no backup has a keyspace \"%s\"".formatted(name));
   }
 

@@ -130,12 +130,11 @@ final class StrongCheckpoints implements AutoCloseable {
         (node, shards) ->
             Objects.requireNonNull(earlier.get(node))
                 .advance(point)
-                .whenComplete(
-                    (advanced, failure) -> {
-                      if (failure != null) {
-                        slow.avoid(node);
-                      }
-                    }));
+                .whenComplete((advanced, failure) -> {
+                  if (failure != null) {
+                    slow.avoid(node);
+                  }
+                }));
   }
 
   /**
@@ -204,9 +203,8 @@ final class StrongCheckpoints implements AutoCloseable {
     calls.values().forEach(call -> Futures.ignoreFailure(call.thenAccept(keepalive::add)));
     Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
     calls.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
-    checkpoints.forEach(
-        (node, checkpoint) ->
-            requireAll(node, Objects.requireNonNull(sources.get(node)), checkpoint.shards()));
+    checkpoints.forEach((node, checkpoint) ->
+        requireAll(node, Objects.requireNonNull(sources.get(node)), checkpoint.shards()));
     return checkpoints;
   }
 

@@ -165,11 +165,9 @@ final class TargetKeyspaces {
     var request =
         OptionValues.copy(model.getFeed(), AlterKeyspaceRequest.newBuilder()).setName(name);
     SettingsRestore.refusalOf(client.admin().alterKeyspace(request.build()))
-        .ifPresent(
-            reason ->
-                terminal.warn(
-                    "keyspace \"%s\" is restored without its change feed: %s"
-                        .formatted(live, reason)));
+        .ifPresent(reason ->
+            terminal.warn(
+                "keyspace \"%s\" is restored without its change feed: %s".formatted(live, reason)));
   }
 
   /**
@@ -195,10 +193,9 @@ final class TargetKeyspaces {
         Feature.KEYSPACE_LIMITS.isIn(cluster.toProto())
             ? SettingsRestore.refusalOf(client.admin().alterKeyspace(request))
             : Optional.of(Feature.KEYSPACE_LIMITS.refusal().error().getMessage());
-    refusal.ifPresent(
-        reason ->
-            terminal.warn(
-                "keyspace \"%s\" is restored without its limits: %s".formatted(live, reason)));
+    refusal.ifPresent(reason ->
+        terminal.warn(
+            "keyspace \"%s\" is restored without its limits: %s".formatted(live, reason)));
   }
 
   /** Makes a filled keyspace read-only if the live one is, or the one in the backup was. */

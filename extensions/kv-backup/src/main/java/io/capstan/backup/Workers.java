@@ -44,16 +44,15 @@ final class Workers implements AutoCloseable {
       idle.release();
       finish();
     }
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (IOException | RuntimeException | Error e) {
-            fail(e);
-          } finally {
-            idle.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } catch (IOException | RuntimeException | Error e) {
+        fail(e);
+      } finally {
+        idle.release();
+      }
+    });
   }
 
   /** Records a failure, unless there is an earlier one. May be called by a task. */

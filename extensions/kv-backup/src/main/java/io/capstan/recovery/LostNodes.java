@@ -59,12 +59,10 @@ record LostNodes(List<String> lost, AdminFlags flags, Terminal terminal) {
         terminal,
         client ->
             NodeAnswers.statuses(client)
-                .thenCompose(
-                    nodes ->
-                        client
-                            .admin()
-                            .recoverShards(
-                                driver(nodes), request, flags.timeout().orElse(TIMEOUT))));
+                .thenCompose(nodes ->
+                    client
+                        .admin()
+                        .recoverShards(driver(nodes), request, flags.timeout().orElse(TIMEOUT))));
   }
 
   /** Chooses the first survivor, so that concurrent commands queue on one node. */

@@ -177,10 +177,9 @@ final class RecoverCommand implements Callable<Integer> {
     if (flags.json()) {
       cluster
           .shards()
-          .forEach(
-              shard ->
-                  JsonWriter.print(
-                      terminal.out(), fields -> write(shard, ends.get(shard.getId()), fields)));
+          .forEach(shard ->
+              JsonWriter.print(
+                  terminal.out(), fields -> write(shard, ends.get(shard.getId()), fields)));
       return;
     }
     var table = new Table("SHARD", "LAST ENTRY", "TERM", "WRITTEN");

@@ -74,15 +74,11 @@ record ReportOutput(RecoveryReport report, Terminal terminal) {
           .println("%s: %s in shards %s".formatted(doubt.getId(), outcome, doubt.getShardsList()));
       doubt
           .getKeysList()
-          .forEach(
-              key ->
-                  terminal
-                      .out()
-                      .println(
-                          "  "
-                              + key.getKeyspace()
-                              + " "
-                              + Bytes.visible(key.getKey().toByteArray())));
+          .forEach(key ->
+              terminal
+                  .out()
+                  .println(
+                      "  " + key.getKeyspace() + " " + Bytes.visible(key.getKey().toByteArray())));
     }
     if (report.getUnlisted() > 0) {
       terminal.out().println("and %d more".formatted(report.getUnlisted()));
@@ -93,17 +89,15 @@ record ReportOutput(RecoveryReport report, Terminal terminal) {
     Recovery summary = report.getSummary();
     summary
         .getLostShardsList()
-        .forEach(
-            shard ->
-                terminal.warn(
-                    "shard %d has no surviving replica, and continues empty".formatted(shard)));
+        .forEach(shard ->
+            terminal.warn(
+                "shard %d has no surviving replica, and continues empty".formatted(shard)));
     summary
         .getLostStrongSlicesList()
-        .forEach(
-            slices ->
-                terminal.warn(
-                    "slices %s of unpinned STRONG keyspaces have no complete copy, and continue empty"
-                        .formatted(SliceRanges.format(slices))));
+        .forEach(slices ->
+            terminal.warn(
+                "slices %s of unpinned STRONG keyspaces have no complete copy, and continue empty"
+                    .formatted(SliceRanges.format(slices))));
     if (summary.getMinoritySlices() + summary.getLostSlices() > 0) {
       terminal.warn(
           "%d slices of EVENTUAL keyspaces continue from a minority, and %d have no surviving replica"
@@ -111,11 +105,10 @@ record ReportOutput(RecoveryReport report, Terminal terminal) {
     }
     report
         .getEndedMigrationsList()
-        .forEach(
-            migration ->
-                terminal.warn(
-                    "the migration from shard %d to shard %d ends, which may restart both"
-                        .formatted(migration.getSource(), migration.getTarget())));
+        .forEach(migration ->
+            terminal.warn(
+                "the migration from shard %d to shard %d ends, which may restart both"
+                    .formatted(migration.getSource(), migration.getTarget())));
     for (String node : report.getRebuildingNodesList()) {
       terminal.warn(
           "node %s is rebuilding its EVENTUAL rows; if it needs a lost node for that, its slices are not restored until you restart it with the eventual-accept-loss that its /ready page shows"

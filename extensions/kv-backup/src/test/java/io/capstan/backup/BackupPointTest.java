@@ -36,10 +36,9 @@ class BackupPointTest {
   @Test
   void writesBetweenTheCheckpointsOfTwoNodesKeepTheirOrder() throws IOException {
     List<Long> balances =
-        backUpAlternatingWrites(
-            writes ->
-                // The first two checkpoints are trials.
-                tool.before("BeginCheckpoint", 4, writes).before("AdvanceCheckpoint", 1, writes));
+        backUpAlternatingWrites(writes ->
+            // The first two checkpoints are trials.
+            tool.before("BeginCheckpoint", 4, writes).before("AdvanceCheckpoint", 1, writes));
     assertEquals(List.of(2L, 2L), balances);
     assertEquals(0, tool.calls("PauseTransactions"));
     assertFalse(tool.output().contains("not of one instant"), tool.output());

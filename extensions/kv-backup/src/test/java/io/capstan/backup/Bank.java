@@ -126,9 +126,8 @@ final class Bank implements AutoCloseable {
     do {
       page = await(scanner.nextPage());
       page.rows()
-          .forEach(
-              row ->
-                  rows.put(new String(row.key(), ISO_8859_1), new String(row.value(), ISO_8859_1)));
+          .forEach(row ->
+              rows.put(new String(row.key(), ISO_8859_1), new String(row.value(), ISO_8859_1)));
     } while (!page.last());
     return rows;
   }

@@ -56,10 +56,9 @@ class ConsistencyCheckTest {
     var keyspace = Keyspace.newBuilder().setIncarnation(5);
     check.requireCurrent(
         SPLIT.toBuilder().addKeyspaces(keyspace.setMode(Mode.MODE_EVENTUAL)).build());
-    assertFails(
-        () ->
-            check.requireCurrent(
-                SPLIT.toBuilder().addKeyspaces(keyspace.setMode(Mode.MODE_STRONG)).build()));
+    assertFails(() ->
+        check.requireCurrent(
+            SPLIT.toBuilder().addKeyspaces(keyspace.setMode(Mode.MODE_STRONG)).build()));
     assertFails(() -> check.requireCurrent(SPLIT.toBuilder().setFormat(9).build()));
     assertFails(() -> check.requireCurrent(FORMED));
   }

@@ -110,11 +110,10 @@ class ConvertedKeyspacesTest {
     backup(0, "restore -k orders -k eventual --replace");
 
     Map.of("copy", "e", "eventual", "e", "orders", "a")
-        .forEach(
-            (name, key) -> {
-              assertEquals(Map.of(key, "1"), bank.rows(name));
-              assertMatches("--no-read-only", bank.run(3, "put", "-k", name, "x", "y"));
-            });
+        .forEach((name, key) -> {
+          assertEquals(Map.of(key, "1"), bank.rows(name));
+          assertMatches("--no-read-only", bank.run(3, "put", "-k", name, "x", "y"));
+        });
   }
 
   @Test

@@ -218,14 +218,13 @@ class FeedLifecycleTest {
   private static Stream<CompletionStage<ChangesResult>> pages(
       CapstanClient client, FeedBookmark bookmark) {
     return Await.result(feed(client).divide(bookmark)).stream()
-        .map(
-            part ->
-                feed(client)
-                    .read(
-                        ReadChanges.newBuilder()
-                            .setKeys(KeyRanges.ALL)
-                            .setFeed(FeedRead.newBuilder().setFrom(part))
-                            .build()));
+        .map(part ->
+            feed(client)
+                .read(
+                    ReadChanges.newBuilder()
+                        .setKeys(KeyRanges.ALL)
+                        .setFeed(FeedRead.newBuilder().setFrom(part))
+                        .build()));
   }
 
   private static void write(CapstanClient client) {

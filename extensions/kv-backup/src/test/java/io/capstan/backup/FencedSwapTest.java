@@ -227,19 +227,16 @@ class FencedSwapTest implements Substitutes {
   private Map<String, Keyspace> stage(int generation) {
     Map<String, Keyspace> staged = new TreeMap<>();
     Map.of("a", onN0, "b", onN1)
-        .forEach(
-            (name, key) -> {
-              staged.put(
-                  name,
-                  Await.result(
-                      client
-                          .admin()
-                          .createKeyspace(
-                              "new-" + name,
-                              Mode.MODE_STRONG,
-                              KeyspaceOptions.getDefaultInstance())));
-              client.keyspace("new-" + name).put(key, bytes(generation * TOTAL / 2));
-            });
+        .forEach((name, key) -> {
+          staged.put(
+              name,
+              Await.result(
+                  client
+                      .admin()
+                      .createKeyspace(
+                          "new-" + name, Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance())));
+          client.keyspace("new-" + name).put(key, bytes(generation * TOTAL / 2));
+        });
     return staged;
   }
 

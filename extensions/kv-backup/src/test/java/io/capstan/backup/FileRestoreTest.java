@@ -266,9 +266,8 @@ class FileRestoreTest {
     }
     assertTrue(
         await(client.conflicts("tagged").list(key, 0, 0)).conflicts().stream()
-            .anyMatch(
-                conflict ->
-                    Arrays.equals(random(1, 10), conflict.getLost().getValue().toByteArray())));
+            .anyMatch(conflict ->
+                Arrays.equals(random(1, 10), conflict.getLost().getValue().toByteArray())));
   }
 
   @Test
@@ -547,11 +546,10 @@ class FileRestoreTest {
     reader
         .keyspace(name)
         .scan(ScanRange.all())
-        .forEachRemaining(
-            row ->
-                rows.put(
-                    new String(row.key(), UTF_8),
-                    Arrays.hashCode(row.value()) + " " + row.expiresAt()));
+        .forEachRemaining(row ->
+            rows.put(
+                new String(row.key(), UTF_8),
+                Arrays.hashCode(row.value()) + " " + row.expiresAt()));
     return rows;
   }
 

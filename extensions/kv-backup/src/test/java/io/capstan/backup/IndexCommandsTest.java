@@ -148,13 +148,12 @@ class IndexCommandsTest {
     var unused = bank.cluster();
     var puts =
         IntStream.range(0, rows)
-            .mapToObj(
-                i ->
-                    bank.client()
-                        .keyspaceAsync(keyspace)
-                        .put(
-                            ("k" + i).getBytes(UTF_8),
-                            "{\"status\":\"open\",\"n\":%d}".formatted(i).getBytes(UTF_8)))
+            .mapToObj(i ->
+                bank.client()
+                    .keyspaceAsync(keyspace)
+                    .put(
+                        ("k" + i).getBytes(UTF_8),
+                        "{\"status\":\"open\",\"n\":%d}".formatted(i).getBytes(UTF_8)))
             .toList();
     puts.forEach(Calls::await);
   }
@@ -179,11 +178,10 @@ class IndexCommandsTest {
 
   private static List<String> states(String keyspace) {
     return await(bank.admin().listIndexes(keyspace, Bank.TIMEOUT)).stream()
-        .map(
-            index ->
-                index.getDefinition().getName()
-                    + (index.getReady() ? " ready " : " building ")
-                    + index.getIndexedRows())
+        .map(index ->
+            index.getDefinition().getName()
+                + (index.getReady() ? " ready " : " building ")
+                + index.getIndexedRows())
         .toList();
   }
 

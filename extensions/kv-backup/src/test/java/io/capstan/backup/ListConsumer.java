@@ -61,12 +61,11 @@ record ListConsumer(Bank bank, String source, String name, String store, String 
     handle(Integer.MAX_VALUE);
     Map<String, String> lists = new TreeMap<>();
     bank.rows(effects)
-        .forEach(
-            (key, list) -> {
-              if (key.startsWith(name + "/")) {
-                lists.put(key.substring(name.length() + 1), list);
-              }
-            });
+        .forEach((key, list) -> {
+          if (key.startsWith(name + "/")) {
+            lists.put(key.substring(name.length() + 1), list);
+          }
+        });
     return lists;
   }
 
@@ -130,18 +129,17 @@ record ListConsumer(Bank bank, String source, String name, String store, String 
 
   private void commit(Iterable<Change> changes, FeedBookmark share) {
     CapstanClient client = bank.client();
-    client.transact(
-        tx -> {
-          for (Change change : changes) {
-            byte[] key = (name + "/" + change.getKey().toStringUtf8()).getBytes(UTF_8);
-            String list = new String(tx.get(effects, key).orElse(new byte[0]), UTF_8);
-            if (change.getBeforeKnown()) {
-              checkPrevious(change, list);
-            }
-            tx.put(effects, key, (list + text(valueOf(change))).getBytes(UTF_8));
-          }
-          tx.put(store, id().shareKey(INSTANCE), share.toByteArray());
-        });
+    client.transact(tx -> {
+      for (Change change : changes) {
+        byte[] key = (name + "/" + change.getKey().toStringUtf8()).getBytes(UTF_8);
+        String list = new String(tx.get(effects, key).orElse(new byte[0]), UTF_8);
+        if (change.getBeforeKnown()) {
+          checkPrevious(change, list);
+        }
+        tx.put(effects, key, (list + text(valueOf(change))).getBytes(UTF_8));
+      }
+      tx.put(store, id().shareKey(INSTANCE), share.toByteArray());
+    });
   }
 
   private static void checkPrevious(Change change, String list) {

@@ -65,9 +65,8 @@ final class OperatorModel {
   /** Records the backups that exist after a command, of which the new ones are that command's. */
   void observe(Set<String> ids, boolean scheduled, Instant time) {
     stored = ids;
-    ids.forEach(
-        id ->
-            backups.putIfAbsent(id, new Backup(id, cluster, scheduled, time, new HashMap<>(live))));
+    ids.forEach(id ->
+        backups.putIfAbsent(id, new Backup(id, cluster, scheduled, time, new HashMap<>(live))));
   }
 
   List<Backup> stored() {

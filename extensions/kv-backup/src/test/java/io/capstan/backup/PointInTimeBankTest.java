@@ -110,12 +110,11 @@ class PointInTimeBankTest {
       long amount = random.nextInt(1, 1000);
       long sent = System.currentTimeMillis();
       bank.client()
-          .transact(
-              transaction -> {
-                add(transaction, "debit", from, -amount, seed == 0);
-                add(transaction, "credit", to, amount, seed == 0);
-                transaction.put("debit", id.getBytes(UTF_8), "0".getBytes(UTF_8));
-              });
+          .transact(transaction -> {
+            add(transaction, "debit", from, -amount, seed == 0);
+            add(transaction, "credit", to, amount, seed == 0);
+            transaction.put("debit", id.getBytes(UTF_8), "0".getBytes(UTF_8));
+          });
       transfers.put(id, new Transfer(from, to, amount, sent, System.currentTimeMillis()));
     }
   }
@@ -155,17 +154,16 @@ class PointInTimeBankTest {
         0,
         Stream.concat(debit.values().stream(), credit.values().stream()).reduce(0L, Long::sum),
         time);
-    transfers.forEach(
-        (id, transfer) -> {
-          if (debit.containsKey(id)) {
-            assertTrue(transfer.sentMillis <= millis + ALLOWANCE_MILLIS, id + " is after " + time);
-            debit.merge(transfer.from, transfer.amount, Long::sum);
-            credit.merge(transfer.to, -transfer.amount, Long::sum);
-          } else {
-            assertTrue(
-                transfer.ackedMillis >= millis - ALLOWANCE_MILLIS, id + " is missing at " + time);
-          }
-        });
+    transfers.forEach((id, transfer) -> {
+      if (debit.containsKey(id)) {
+        assertTrue(transfer.sentMillis <= millis + ALLOWANCE_MILLIS, id + " is after " + time);
+        debit.merge(transfer.from, transfer.amount, Long::sum);
+        credit.merge(transfer.to, -transfer.amount, Long::sum);
+      } else {
+        assertTrue(
+            transfer.ackedMillis >= millis - ALLOWANCE_MILLIS, id + " is missing at " + time);
+      }
+    });
     assertEquals(Set.of(0L), Set.copyOf(debit.values()), time);
     assertEquals(Set.of(0L), Set.copyOf(credit.values()), time);
   }

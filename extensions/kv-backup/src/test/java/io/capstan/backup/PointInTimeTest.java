@@ -82,11 +82,10 @@ class PointInTimeTest {
     backup(0, "create");
     String early = now();
     bank.client()
-        .transact(
-            transaction -> {
-              transaction.put("orders", bytes("b"), bytes("2"), Duration.ofHours(1));
-              transaction.put("stock", bytes("b"), bytes("3"));
-            });
+        .transact(transaction -> {
+          transaction.put("orders", bytes("b"), bytes("2"), Duration.ofHours(1));
+          transaction.put("stock", bytes("b"), bytes("3"));
+        });
     var orders = bank.client().keyspace("orders");
     orders.put(bytes("brief"), bytes("4"), Duration.ofMillis(1));
     String intact = now();

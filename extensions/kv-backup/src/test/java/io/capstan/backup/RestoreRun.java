@@ -77,15 +77,14 @@ final class RestoreRun {
     return PLAN_ROW
         .matcher(output())
         .results()
-        .map(
-            row ->
-                new Announced(
-                    row.group(1),
-                    row.group(2),
-                    row.group(3) != null,
-                    Instant.parse(row.group(4)),
-                    Integer.parseInt(row.group(5)),
-                    row.group(6)))
+        .map(row ->
+            new Announced(
+                row.group(1),
+                row.group(2),
+                row.group(3) != null,
+                Instant.parse(row.group(4)),
+                Integer.parseInt(row.group(5)),
+                row.group(6)))
         .toList();
   }
 

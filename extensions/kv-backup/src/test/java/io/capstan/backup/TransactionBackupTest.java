@@ -68,12 +68,10 @@ class TransactionBackupTest {
 
   private static boolean isCreatingCheckpoint() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getClassName().equals(StoreCheckpoints.class.getName())
-                            && frame.getMethodName().equals("create")));
+        .walk(frames ->
+            frames.anyMatch(frame ->
+                frame.getClassName().equals(StoreCheckpoints.class.getName())
+                    && frame.getMethodName().equals("create")));
   }
 
   @AfterEach

@@ -65,11 +65,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     Calls.answer(
         answer,
         completedFuture(Caller.current())
-            .thenCompose(
-                caller ->
-                    backend
-                        .access()
-                        .perform(caller, need, backend.workers(), () -> localRevision(caller)))
+            .thenCompose(caller ->
+                backend
+                    .access()
+                    .perform(caller, need, backend.workers(), () -> localRevision(caller)))
             .thenApplyAsync(
                 revision ->
                     response.apply(
@@ -86,11 +85,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     return stores
         .with(stores.hasReplica() ? SELF : caller, store -> store.local().revisions())
         .thenApply(HistoryResult::getRevision)
-        .exceptionallyCompose(
-            failure ->
-                Calls.is(failure, Failure.PERMISSION_DENIED)
-                    ? completedFuture(0L)
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Calls.is(failure, Failure.PERMISSION_DENIED)
+                ? completedFuture(0L)
+                : failedFuture(failure));
   }
 
   private Need administrator(String action) {
@@ -191,10 +189,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     return store
         .local()
         .range(revision > 0 ? all.setRevision(revision).build() : all.build())
-        .thenCompose(
-            first ->
-                hash(store, account, first.getRange(), new CRC32C())
-                    .thenApply(hash -> hashed(store, first, hash)));
+        .thenCompose(first ->
+            hash(store, account, first.getRange(), new CRC32C())
+                .thenApply(hash -> hashed(store, first, hash)));
   }
 
   private static CompletionStage<Integer> hash(

@@ -42,11 +42,10 @@ final class SnapshotCall {
       this.answers = answers;
       answers.setOnReadyHandler(() -> awaited.complete(true));
       answers.setOnCloseHandler(account::close);
-      answers.setOnCancelHandler(
-          () -> {
-            account.close();
-            awaited.complete(false);
-          });
+      answers.setOnCancelHandler(() -> {
+        account.close();
+        awaited.complete(false);
+      });
     }
 
     /** Completes with true when the client is ready, or with false if it has canceled the call. */
@@ -70,11 +69,10 @@ final class SnapshotCall {
   CompletionStage<SnapshotResponse> run(MemoryAccount account) {
     Range all = Range.newBuilder().setKeys(store.keys().all()).build();
     return account
-        .assemble(
-            () -> {
-              account.charge(MemoryBudget.SMALL_BYTES_MAX); // one page and its text
-              return completedFuture(all);
-            })
+        .assemble(() -> {
+          account.charge(MemoryBudget.SMALL_BYTES_MAX); // one page and its text
+          return completedFuture(all);
+        })
         .thenCompose(this::from);
   }
 
@@ -82,28 +80,25 @@ final class SnapshotCall {
     return store
         .history()
         .range(range)
-        .thenCompose(
-            result -> {
-              RangeResult page = result.getRange();
-              ByteString lines = lines(page);
-              sent += lines.size();
-              SnapshotResponse.Builder response =
-                  SnapshotResponse.newBuilder().setHeader(store.header(result.getRevision()));
-              if (!page.hasNext()) {
-                return CompletableFuture.completedFuture(
-                    response.setBlob(lines.concat(padding())).build());
-              }
-              answers.onNext(response.setBlob(lines).setRemainingBytes(1).build());
-              Range next = page.getNext();
-              return client
-                  .await()
-                  .thenCompose(
-                      ready ->
-                          ready
-                              ? from(next)
-                              : CompletableFuture.completedFuture(
-                                  SnapshotResponse.getDefaultInstance()));
-            });
+        .thenCompose(result -> {
+          RangeResult page = result.getRange();
+          ByteString lines = lines(page);
+          sent += lines.size();
+          SnapshotResponse.Builder response =
+              SnapshotResponse.newBuilder().setHeader(store.header(result.getRevision()));
+          if (!page.hasNext()) {
+            return CompletableFuture.completedFuture(
+                response.setBlob(lines.concat(padding())).build());
+          }
+          answers.onNext(response.setBlob(lines).setRemainingBytes(1).build());
+          Range next = page.getNext();
+          return client
+              .await()
+              .thenCompose(ready ->
+                  ready
+                      ? from(next)
+                      : CompletableFuture.completedFuture(SnapshotResponse.getDefaultInstance()));
+        });
   }
 
   private static ByteString lines(RangeResult page) {

@@ -199,12 +199,11 @@ class ClientOutcomesTest {
     SERIES
         .matcher(send(node.adminPort, "GET", "/metrics", ""))
         .results()
-        .forEach(
-            line ->
-                counts.merge(
-                    String.join(" ", line.group(1), line.group(2), line.group(3)),
-                    Integer.valueOf(line.group(4)),
-                    Integer::sum));
+        .forEach(line ->
+            counts.merge(
+                String.join(" ", line.group(1), line.group(2), line.group(3)),
+                Integer.valueOf(line.group(4)),
+                Integer::sum));
     return counts;
   }
 

@@ -228,9 +228,8 @@ class EtcdApiTest {
                 node.backend
                     .gateway()
                     .execute(caller, header, operation, timeout)
-                    .thenApply(
-                        response ->
-                            operation.hasHistoryWrite() && seen.add(operation) ? lost : response));
+                    .thenApply(response ->
+                        operation.hasHistoryWrite() && seen.add(operation) ? lost : response));
     SlowReader<PutResponse> put = new SlowReader<>();
     SlowReader<LockResponse> locked = new SlowReader<>();
     SlowReader<LeaseKeepAliveResponse> renewed = new SlowReader<>();

@@ -277,13 +277,12 @@ class LargeRequestsTest {
             node.backend
                 .gateway()
                 .execute(caller, header, operation, timeout)
-                .thenApply(
-                    response -> {
-                      examined.addAndGet(
-                          response.outcome().getHistoryRead().getRange().getCount()
-                              + response.outcome().getReadChanges().getChangesCount());
-                      return response;
-                    }));
+                .thenApply(response -> {
+                  examined.addAndGet(
+                      response.outcome().getHistoryRead().getRange().getCount()
+                          + response.outcome().getReadChanges().getChangesCount());
+                  return response;
+                }));
   }
 
   private static RangeResponse read(KvService service, RangeRequest.Builder request)

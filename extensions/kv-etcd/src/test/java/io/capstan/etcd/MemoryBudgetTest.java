@@ -32,11 +32,10 @@ class MemoryBudgetTest {
       HeapCeiling.add(heap);
       var response =
           account
-              .assemble(
-                  () -> {
-                    account.charge(1 << 20);
-                    return CompletableFuture.completedFuture(true);
-                  })
+              .assemble(() -> {
+                account.charge(1 << 20);
+                return CompletableFuture.completedFuture(true);
+              })
               .toCompletableFuture();
       HeapCeiling.add(-heap);
       assertFalse(response.isDone());
@@ -81,11 +80,10 @@ class MemoryBudgetTest {
   private MemoryAccount request(int mebibytes) {
     MemoryAccount account = budget.open(() -> aborted.add(mebibytes));
     var unused =
-        account.assemble(
-            () -> {
-              account.charge((long) mebibytes << 20);
-              return completedFuture(true);
-            });
+        account.assemble(() -> {
+          account.charge((long) mebibytes << 20);
+          return completedFuture(true);
+        });
     return account;
   }
 }

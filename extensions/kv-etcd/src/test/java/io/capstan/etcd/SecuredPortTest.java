@@ -77,10 +77,10 @@ class SecuredPortTest {
         0,
         shell(
             """
-        create_ca Example; issue_node node; revoke issuing
-        for name in admin shop stolen stranger; do issue $name /CN=$name DNS:$name clientAuth; done
-        mkdir other; cd other; create_ca Example; issue admin /CN=admin DNS:admin clientAuth
-        """));
+            create_ca Example; issue_node node; revoke issuing
+            for name in admin shop stolen stranger; do issue $name /CN=$name DNS:$name clientAuth; done
+            mkdir other; cd other; create_ca Example; issue admin /CN=admin DNS:admin clientAuth
+            """));
     node = new TestNode(directory.resolve("data"));
     int etcdPort = UnusedPorts.one();
     etcdAddress = "127.0.0.1:" + etcdPort;
@@ -237,14 +237,13 @@ class SecuredPortTest {
         0,
         shell(
             "issue new /CN=node IP:127.0.0.1,DNS:localhost serverAuth,clientAuth; mv new.pem node.pem"));
-    await(
-        () -> {
-          try {
-            return new JsonClient(anonymous.http(), byName).get("/livez").startsWith("200");
-          } catch (CompletionException oldCertificate) {
-            return false;
-          }
-        });
+    await(() -> {
+      try {
+        return new JsonClient(anonymous.http(), byName).get("/livez").startsWith("200");
+      } catch (CompletionException oldCertificate) {
+        return false;
+      }
+    });
   }
 
   @Test

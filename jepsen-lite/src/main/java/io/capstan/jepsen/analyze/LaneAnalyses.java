@@ -35,12 +35,10 @@ record LaneAnalyses(Map<String, LaneResult> lanes) implements AnalysisResult {
   @Override
   public Verdict verdict() {
     List<Verdict> verdicts = new ArrayList<>();
-    lanes.forEach(
-        (lane, analysis) ->
-            verdicts.add(
-                new Verdict(
-                    analysis.verdict().kind(),
-                    "lane " + lane + ": " + analysis.verdict().reason())));
+    lanes.forEach((lane, analysis) ->
+        verdicts.add(
+            new Verdict(
+                analysis.verdict().kind(), "lane " + lane + ": " + analysis.verdict().reason())));
     return Verdict.worst(verdicts);
   }
 
@@ -51,11 +49,10 @@ record LaneAnalyses(Map<String, LaneResult> lanes) implements AnalysisResult {
 
   @Override
   public void print(PrintStream out) {
-    lanes.forEach(
-        (lane, analysis) -> {
-          out.printf("lane %s: %s (%s)%n", lane, analysis.verdict().kind(), analysis.subject());
-          analysis.printExceptions(out);
-        });
+    lanes.forEach((lane, analysis) -> {
+      out.printf("lane %s: %s (%s)%n", lane, analysis.verdict().kind(), analysis.subject());
+      analysis.printExceptions(out);
+    });
     out.println(verdict().kind());
   }
 

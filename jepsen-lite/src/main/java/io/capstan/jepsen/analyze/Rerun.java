@@ -63,13 +63,10 @@ final class Rerun implements Predicate<List<Plan.Step>> {
     return steps.isEmpty()
         ? "no fault"
         : steps.stream()
-            .map(
-                step ->
-                    "%s at %.1f s for %.1f s"
-                        .formatted(
-                            step.fault(),
-                            step.at().toMillis() / 1e3,
-                            step.length().toMillis() / 1e3))
+            .map(step ->
+                "%s at %.1f s for %.1f s"
+                    .formatted(
+                        step.fault(), step.at().toMillis() / 1e3, step.length().toMillis() / 1e3))
             .collect(Collectors.joining(", "));
   }
 }

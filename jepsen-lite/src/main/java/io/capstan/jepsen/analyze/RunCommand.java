@@ -139,12 +139,11 @@ final class RunCommand implements Callable<Integer> {
     Plan fitted =
         new Planner(plan, laneCount(), flags.sufficiency())
             .atPlannedRate()
-            .orElseThrow(
-                () ->
-                    CommandFailed.usage(
-                        "%d s at %d requests per second is too short for a verdict"
-                            .formatted(seconds, rate),
-                        "increase --rate or --seconds"));
+            .orElseThrow(() ->
+                CommandFailed.usage(
+                    "%d s at %d requests per second is too short for a verdict"
+                        .formatted(seconds, rate),
+                    "increase --rate or --seconds"));
     if (!fitted.equals(plan)) {
       terminal.say(
           "%d s is too short for a verdict at this rate; extending the run to %d s"

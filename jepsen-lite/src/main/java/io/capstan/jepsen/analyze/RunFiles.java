@@ -42,11 +42,10 @@ final class RunFiles {
   static RunDirectory newest(Path out, long seed) {
     try {
       return RunDirectory.newest(out, seed)
-          .orElseThrow(
-              () ->
-                  CommandFailed.usage(
-                      "no run with seed %d found under %s".formatted(seed, out),
-                      "specify its plan, or run: kv jepsen run --seed " + seed));
+          .orElseThrow(() ->
+              CommandFailed.usage(
+                  "no run with seed %d found under %s".formatted(seed, out),
+                  "specify its plan, or run: kv jepsen run --seed " + seed));
     } catch (IOException e) {
       throw CommandFailed.usage("cannot list " + out + ": " + e, "specify another --out");
     }

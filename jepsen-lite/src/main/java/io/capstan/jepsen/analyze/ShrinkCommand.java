@@ -125,14 +125,13 @@ final class ShrinkCommand implements Callable<Integer> {
         .filter(one -> lane == null || one.lane().name().equals(lane))
         .filter(one -> wanted.isEmpty() || wanted.get() == one.guarantee())
         .findFirst()
-        .orElseThrow(
-            () ->
-                CommandFailed.usage(
-                    "no violation matches --lane and --guarantee",
-                    "the violations are: "
-                        + all.stream()
-                            .map(ViolatedGuarantee::toString)
-                            .collect(Collectors.joining("; "))));
+        .orElseThrow(() ->
+            CommandFailed.usage(
+                "no violation matches --lane and --guarantee",
+                "the violations are: "
+                    + all.stream()
+                        .map(ViolatedGuarantee::toString)
+                        .collect(Collectors.joining("; "))));
   }
 
   private void shrinkHistory(

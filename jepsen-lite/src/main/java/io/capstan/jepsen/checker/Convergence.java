@@ -32,13 +32,12 @@ public final class Convergence {
           .put(read.invoke().node(), read.end().value());
     }
     Tally keys = new Tally("keys read from several nodes");
-    valuesByKey.forEach(
-        (key, byNode) -> {
-          if (byNode.size() > 1) {
-            boolean differ = byNode.values().stream().map(form).distinct().count() > 1;
-            keys.record(differ, "key " + key + " is " + byNode);
-          }
-        });
+    valuesByKey.forEach((key, byNode) -> {
+      if (byNode.size() > 1) {
+        boolean differ = byNode.values().stream().map(form).distinct().count() > 1;
+        keys.record(differ, "key " + key + " is " + byNode);
+      }
+    });
     return keys.verdict();
   }
 }

@@ -182,18 +182,14 @@ public final class SimulatedStore {
 
   /** Returns a read/write mix over {@code values} distinct values; 0 makes every value unique. */
   public static Behaviour register(int values) {
-    return new Mix(
-        (random, number) ->
-            new String[] {
-              "write", String.valueOf(values == 0 ? number + 1 : random.nextInt(values))
-            });
+    return new Mix((random, number) ->
+        new String[] {"write", String.valueOf(values == 0 ? number + 1 : random.nextInt(values))});
   }
 
   /** Returns a mix of reads, writes and appends. */
   public static Behaviour key() {
-    return new Mix(
-        (random, number) ->
-            new String[] {random.nextInt(5) == 0 ? "write" : "append", "x" + number + " "});
+    return new Mix((random, number) ->
+        new String[] {random.nextInt(5) == 0 ? "write" : "append", "x" + number + " "});
   }
 
   /** Returns a mix of reads and adds, in which some elements are added more than once. */

@@ -95,11 +95,10 @@ public final class ClusterProbe implements AutoCloseable {
     var request = GetNodeStatusRequest.getDefaultInstance();
     return nodes.stream()
         .filter(node -> node.isAlive() && !node.isPaused())
-        .flatMap(
-            node ->
-                call(node, admin -> admin.getNodeStatus(request)).stream()
-                    .flatMap(group)
-                    .filter(status -> status.getLeader().equals(node.id())))
+        .flatMap(node ->
+            call(node, admin -> admin.getNodeStatus(request)).stream()
+                .flatMap(group)
+                .filter(status -> status.getLeader().equals(node.id())))
         .max(Comparator.comparingLong(ShardStatus::getTerm))
         .map(ShardStatus::getLeader);
   }

@@ -28,10 +28,9 @@ public final class Digests {
   static boolean areEqual(ClusterView view, List<NodeDigest> digests) {
     return view.shards().stream().allMatch(shard -> shardAgrees(shard, digests))
         && IntStream.range(0, view.toProto().getSliceReplicasCount())
-            .allMatch(
-                slice ->
-                    sliceAgrees(
-                        slice, view.toProto().getSliceReplicas(slice).getReplicasList(), digests));
+            .allMatch(slice ->
+                sliceAgrees(
+                    slice, view.toProto().getSliceReplicas(slice).getReplicasList(), digests));
   }
 
   private static boolean shardAgrees(Shard shard, List<NodeDigest> digests) {

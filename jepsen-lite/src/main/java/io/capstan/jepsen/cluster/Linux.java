@@ -24,9 +24,8 @@ public final class Linux {
   /** Throws {@link IllegalStateException} with the message of {@link #missing}, if there is one. */
   public static void require(String feature, String alternative) {
     missing(feature, alternative)
-        .ifPresent(
-            reason -> {
-              throw new IllegalStateException(reason);
-            });
+        .ifPresent(reason -> {
+          throw new IllegalStateException(reason);
+        });
   }
 }

@@ -51,12 +51,11 @@ public final class LoadDriver {
    */
   public void startClosedLoop(Duration pause, LongConsumer request) {
     Poll poll = new Poll(Ticker.system(), pause);
-    start(
-        () -> {
-          for (long number = 0; poll.pause() && running; number++) {
-            request.accept(number);
-          }
-        });
+    start(() -> {
+      for (long number = 0; poll.pause() && running; number++) {
+        request.accept(number);
+      }
+    });
   }
 
   public int clients() {

@@ -93,20 +93,17 @@ final class Benchmark implements AutoCloseable {
     List<CompletableFuture<RegionalMeasurement>> results = new ArrayList<>();
     for (DemoRequest request :
         Stream.of(DemoRequest.values()).filter(DemoRequest::isMeasured).toList()) {
-      clients.forEach(
-          (region, client) -> {
-            // The measured puts have their own rows, so that each row that is read has one writer.
-            String key = prefix + request.key() + (request.isPut() ? "/" + region : "");
-            var running = start(new RequestLoop(client, request, key), length, pause);
-            var puts = writers.getOrDefault(request.key(), running).thenApply(RequestLoop::history);
-            results.add(
-                running
-                    .thenCombine(puts, RequestLoop::measurement)
-                    .thenApply(
-                        measured ->
-                            RegionalMeasurement.of(
-                                layout, region, layout.regionOf(leader), measured)));
-          });
+      clients.forEach((region, client) -> {
+        // The measured puts have their own rows, so that each row that is read has one writer.
+        String key = prefix + request.key() + (request.isPut() ? "/" + region : "");
+        var running = start(new RequestLoop(client, request, key), length, pause);
+        var puts = writers.getOrDefault(request.key(), running).thenApply(RequestLoop::history);
+        results.add(
+            running
+                .thenCombine(puts, RequestLoop::measurement)
+                .thenApply(measured ->
+                    RegionalMeasurement.of(layout, region, layout.regionOf(leader), measured)));
+      });
     }
     return results.stream().map(CompletableFuture::join).toList();
   }

@@ -79,10 +79,9 @@ record Measurement(
     return request
         .stalenessBound()
         .filter(bound -> maxStaleness().compareTo(bound) > 0)
-        .map(
-            bound ->
-                "%s was %s stale, which breaks its guarantee: %s"
-                    .formatted(request, Text.of(maxStaleness()), request.guarantee()));
+        .map(bound ->
+            "%s was %s stale, which breaks its guarantee: %s"
+                .formatted(request, Text.of(maxStaleness()), request.guarantee()));
   }
 
   @Override

@@ -35,9 +35,8 @@ record RegionalMeasurement(String region, Duration roundTrip, Measurement measur
     String figures =
         measured
             .median()
-            .map(
-                median ->
-                    String.format(Locale.ROOT, "%6s = %.2f", Text.of(median), inRoundTrips(median)))
+            .map(median ->
+                String.format(Locale.ROOT, "%6s = %.2f", Text.of(median), inRoundTrips(median)))
             .orElse("-");
     return measured.failed() == 0 ? figures : figures + " *";
   }

@@ -50,10 +50,8 @@ final class Side implements AutoCloseable {
         request.isPut()
             ? put(rows, scene.key(request), stage.value(request.keyspace()))
             : get(rows, scene.key(request));
-    return result.thenApply(
-        outcome ->
-            new RequestObservation(
-                scene, request, outcome, Duration.ofNanos(ticker.nanos() - begun)));
+    return result.thenApply(outcome ->
+        new RequestObservation(scene, request, outcome, Duration.ofNanos(ticker.nanos() - begun)));
   }
 
   /** Reads the row that this side's STRONG puts write, at level STRONG. */

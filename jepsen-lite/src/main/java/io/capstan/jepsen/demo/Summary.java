@@ -44,9 +44,8 @@ record Summary(List<Observation> observations) {
 
   private Stream<RequestObservation> observationsOf(Stage stage, DemoRequest request) {
     return all(RequestObservation.class)
-        .filter(
-            observation ->
-                observation.scene().stage() == stage && observation.question() == request);
+        .filter(observation ->
+            observation.scene().stage() == stage && observation.question() == request);
   }
 
   /** Returns the JSON table's cell for a request in a stage, listing each distinct outcome. */

@@ -20,17 +20,16 @@ public final class HistoryWriter implements AutoCloseable {
 
   public synchronized void write(Event event) throws IOException {
     out.write(
-        JsonWriter.text(
-            json ->
-                json.field("type", event.type().word())
-                    .field("process", event.process())
-                    .field("nanos", event.nanos())
-                    .field("node", event.node())
-                    .field("level", event.level())
-                    .field("operation", event.operation())
-                    .field("key", event.key())
-                    .optional("value", event.value())
-                    .fieldIf(!event.receipt().isEmpty(), "receipt", event.receipt())));
+        JsonWriter.text(json ->
+            json.field("type", event.type().word())
+                .field("process", event.process())
+                .field("nanos", event.nanos())
+                .field("node", event.node())
+                .field("level", event.level())
+                .field("operation", event.operation())
+                .field("key", event.key())
+                .optional("value", event.value())
+                .fieldIf(!event.receipt().isEmpty(), "receipt", event.receipt())));
     out.write('\n');
   }
 

@@ -271,10 +271,9 @@ public final class FaultyCluster implements AutoCloseable {
   public void slowDisk(String node, Duration delay) {
     target
         .syncs(node)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "disk faults are disabled; use @CapstanCluster(diskFaults = true) or startWithDiskFaults"))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "disk faults are disabled; use @CapstanCluster(diskFaults = true) or startWithDiskFaults"))
         .set(delay);
   }
 

@@ -21,12 +21,11 @@ public final class CheckResults {
     Map<String, String> details = new TreeMap<>(otherDetails);
     List<Verdict> named =
         new ArrayList<>(List.of(new Verdict(Verdict.Kind.VALID, "all checks passed")));
-    verdicts.forEach(
-        (check, verdict) -> {
-          report.accept("%-7s %s: %s".formatted(verdict.kind(), check, verdict.reason()));
-          details.put(check, word(verdict));
-          named.add(new Verdict(verdict.kind(), check + ": " + verdict.reason()));
-        });
+    verdicts.forEach((check, verdict) -> {
+      report.accept("%-7s %s: %s".formatted(verdict.kind(), check, verdict.reason()));
+      details.put(check, word(verdict));
+      named.add(new Verdict(verdict.kind(), check + ": " + verdict.reason()));
+    });
     Verdict worst = Verdict.worst(named);
     details.put("because", worst.reason());
     return new Outcome(operations, word(worst), worst.isValid(), details);

@@ -218,10 +218,9 @@ public final class LabCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    liveness.ifPresent(
-        evidence ->
-            evidence.finish(
-                cluster.nodes().stream().filter(node -> !removed.contains(node.id())).toList()));
+    liveness.ifPresent(evidence ->
+        evidence.finish(
+            cluster.nodes().stream().filter(node -> !removed.contains(node.id())).toList()));
     client.close();
     cluster.close();
   }

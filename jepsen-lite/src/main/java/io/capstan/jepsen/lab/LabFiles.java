@@ -31,11 +31,10 @@ public record LabFiles(String lab, Path results, Path work) {
     Path root =
         installation
             .checkout()
-            .orElseThrow(
-                () ->
-                    CommandFailed.usage(
-                        "kv is not running from a checkout, so there is no lab-results directory",
-                        "specify a file with --results FILE"));
+            .orElseThrow(() ->
+                CommandFailed.usage(
+                    "kv is not running from a checkout, so there is no lab-results directory",
+                    "specify a file with --results FILE"));
     Path results = root.resolve("lab-results").resolve(lab + ".jsonl");
     return new LabFiles(lab, results, root.resolve("target").resolve("lab"));
   }

@@ -120,15 +120,14 @@ public final class LabLiveness {
     String sentIn = phase;
     long sent = ticker.nanos();
     pending.incrementAndGet();
-    return request.whenComplete(
-        (answer, failure) -> {
-          if (failure == null) {
-            served.incrementAndGet();
-          } else {
-            addFailure(sentIn, CapstanException.from(failure), sent, ticker.nanos());
-          }
-          pending.decrementAndGet();
-        });
+    return request.whenComplete((answer, failure) -> {
+      if (failure == null) {
+        served.incrementAndGet();
+      } else {
+        addFailure(sentIn, CapstanException.from(failure), sent, ticker.nanos());
+      }
+      pending.decrementAndGet();
+    });
   }
 
   /** Returns a source of the same requests that tracks each one. */
@@ -233,9 +232,8 @@ public final class LabLiveness {
     RangeSet<Long> outages = TreeRangeSet.create();
     failedRequests.forEach(one -> outages.add(Range.closed(one.fromNanos(), one.untilNanos())));
     return outages.asRanges().stream()
-        .map(
-            one ->
-                Liveness.checkOutage("requests", one.lowerEndpoint(), one.upperEndpoint(), stalls))
+        .map(one ->
+            Liveness.checkOutage("requests", one.lowerEndpoint(), one.upperEndpoint(), stalls))
         .anyMatch(outage -> outage.verdict().kind() == Verdict.Kind.INVALID);
   }
 
@@ -246,10 +244,8 @@ public final class LabLiveness {
 
   private String describeFailures() {
     List<String> counts = new ArrayList<>();
-    failures.forEach(
-        (sentIn, codes) ->
-            codes.forEach(
-                (code, count) -> counts.add("%d %s (%s)".formatted(count, code, sentIn))));
+    failures.forEach((sentIn, codes) ->
+        codes.forEach((code, count) -> counts.add("%d %s (%s)".formatted(count, code, sentIn))));
     return String.join(", ", counts);
   }
 

@@ -335,9 +335,8 @@ public final class Faults {
           node,
           target
               .syncs(node)
-              .orElseThrow(
-                  () ->
-                      new UnsupportedFaultException("cannot delay the syncs of " + target.name())));
+              .orElseThrow(() ->
+                  new UnsupportedFaultException("cannot delay the syncs of " + target.name())));
     }
     return new SyncAction(ticker, disks, delay);
   }
@@ -346,10 +345,9 @@ public final class Faults {
     ScalingChange change =
         target
             .scaling(fault, random)
-            .orElseThrow(
-                () ->
-                    new UnsupportedFaultException(
-                        target.name() + " cannot inject " + fault.name() + " here"));
+            .orElseThrow(() ->
+                new UnsupportedFaultException(
+                    target.name() + " cannot inject " + fault.name() + " here"));
     String failure =
         fault.interruption() == ScalingFault.Interruption.KILL ? "kill" : "partition-one";
     return new ScalingAction(ticker, fault, change, node -> action(failure, List.of(node)));

@@ -90,10 +90,9 @@ public final class LinkAction implements Action {
             .filter(link -> effects.getOrDefault(link, OptionalLong.empty()).isPresent())
             .collect(Collectors.toSet());
     return links.stream()
-        .allMatch(
-            link ->
-                hit.stream().anyMatch(other -> other.from().equals(link.from()))
-                    && hit.stream().anyMatch(other -> other.to().equals(link.to())));
+        .allMatch(link ->
+            hit.stream().anyMatch(other -> other.from().equals(link.from()))
+                && hit.stream().anyMatch(other -> other.to().equals(link.to())));
   }
 
   /** Returns, for each link, when the fault took effect. */

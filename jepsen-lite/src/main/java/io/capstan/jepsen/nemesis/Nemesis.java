@@ -266,14 +266,13 @@ public final class Nemesis {
       if (action instanceof LinkAction links) {
         links
             .heals()
-            .forEach(
-                (link, healed) ->
-                    times.add(
-                        new LinkTimes(
-                            number,
-                            link,
-                            tookEffect.getOrDefault(link, OptionalLong.empty()),
-                            healed)));
+            .forEach((link, healed) ->
+                times.add(
+                    new LinkTimes(
+                        number,
+                        link,
+                        tookEffect.getOrDefault(link, OptionalLong.empty()),
+                        healed)));
       }
       return times;
     }

@@ -168,9 +168,8 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   private NodeChange change(Node node, String fault) {
     return Kind.of(fault)
         .flatMap(kind -> target.change(kind, node))
-        .orElseThrow(
-            () ->
-                new UnsupportedFaultException(target.name() + " cannot inject " + fault + " here"));
+        .orElseThrow(() ->
+            new UnsupportedFaultException(target.name() + " cannot inject " + fault + " here"));
   }
 
   private NodeTime time(Node node) {

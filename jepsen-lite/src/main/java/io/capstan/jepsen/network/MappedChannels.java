@@ -17,11 +17,10 @@ public final class MappedChannels implements ChannelFactory {
 
   /** Creates a factory that maps only hosts, and keeps the ports. */
   public static MappedChannels ofHosts(UnaryOperator<String> hostOf) {
-    return new MappedChannels(
-        hostPort -> {
-          int colon = hostPort.lastIndexOf(':');
-          return hostOf.apply(hostPort.substring(0, colon)) + hostPort.substring(colon);
-        });
+    return new MappedChannels(hostPort -> {
+      int colon = hostPort.lastIndexOf(':');
+      return hostOf.apply(hostPort.substring(0, colon)) + hostPort.substring(colon);
+    });
   }
 
   /** Returns the address at which these channels reach an advertised one. */

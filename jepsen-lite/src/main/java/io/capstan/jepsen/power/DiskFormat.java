@@ -45,17 +45,14 @@ public enum DiskFormat {
    */
   public Optional<String> missing() {
     return Linux.missing("a power failure", "kill the nodes instead")
-        .or(
-            () ->
-                unless(
-                    mayMount(), "root, to mount file systems; use sudo or a privileged container"))
-        .or(
-            () ->
-                unless(
-                    Files.isWritable(LOOP_CONTROL),
-                    "loop devices, but "
-                        + LOOP_CONTROL
-                        + " is missing or not writable; run modprobe loop as root, or use a privileged container"))
+        .or(() ->
+            unless(mayMount(), "root, to mount file systems; use sudo or a privileged container"))
+        .or(() ->
+            unless(
+                Files.isWritable(LOOP_CONTROL),
+                "loop devices, but "
+                    + LOOP_CONTROL
+                    + " is missing or not writable; run modprobe loop as root, or use a privileged container"))
         .or(() -> program("mkfs." + word(), debianPackage))
         .or(() -> program("losetup", "mount"))
         .or(() -> program("cc", "gcc and libc6-dev"));

@@ -33,11 +33,10 @@ final class LaneJson {
     var judgement = facts.result().judgement();
     ObjectNode guarantees = json.putObject("guarantees");
     new TreeMap<>(judgement.verdicts())
-        .forEach(
-            (guarantee, verdict) -> {
-              ObjectNode entry = guarantees.putObject(guarantee.word());
-              ResultJson.putVerdict(entry.put("promised", facts.promises(guarantee)), verdict);
-            });
+        .forEach((guarantee, verdict) -> {
+          ObjectNode entry = guarantees.putObject(guarantee.word());
+          ResultJson.putVerdict(entry.put("promised", facts.promises(guarantee)), verdict);
+        });
     ObjectNode services = json.putObject("service");
     new TreeMap<>(facts.result().service())
         .forEach((name, service) -> putService(services.putObject(name), service));

@@ -84,10 +84,9 @@ final class ResultJson {
     ArrayNode lanes = json.putArray("lanes");
     liveness
         .lanes()
-        .forEach(
-            (name, lane) ->
-                putVerdict(lanes.addObject().put("name", name), lane.verdict())
-                    .put("longest_outage_ms", Numbers.millis(lane.longestOutage())));
+        .forEach((name, lane) ->
+            putVerdict(lanes.addObject().put("name", name), lane.verdict())
+                .put("longest_outage_ms", Numbers.millis(lane.longestOutage())));
   }
 
   private static void putPlan(ObjectNode json, Plan plan) {

@@ -41,11 +41,10 @@ public record Judge(
   public static Verdict overall(List<LaneResult> lanes) {
     return Verdict.worst(
         lanes.stream()
-            .map(
-                lane ->
-                    new Verdict(
-                        lane.verdict().kind(),
-                        "lane " + lane.lane().name() + ": " + lane.verdict().reason()))
+            .map(lane ->
+                new Verdict(
+                    lane.verdict().kind(),
+                    "lane " + lane.lane().name() + ": " + lane.verdict().reason()))
             .toList());
   }
 
@@ -121,13 +120,11 @@ public record Judge(
     List<Verdict> verdicts = new ArrayList<>();
     judgement
         .verdicts()
-        .forEach(
-            (guarantee, verdict) -> {
-              if (lane.promised().contains(guarantee)) {
-                verdicts.add(
-                    new Verdict(verdict.kind(), guarantee.label() + ": " + verdict.reason()));
-              }
-            });
+        .forEach((guarantee, verdict) -> {
+          if (lane.promised().contains(guarantee)) {
+            verdicts.add(new Verdict(verdict.kind(), guarantee.label() + ": " + verdict.reason()));
+          }
+        });
     verdicts.add(sufficiency);
     return Verdict.worst(verdicts);
   }

@@ -72,10 +72,9 @@ public record LivenessResult(
   private static String summary(Facts facts) {
     long lasting =
         facts.injections().stream()
-            .filter(
-                fault ->
-                    fault.endedNanos() - fault.injectedNanos()
-                        > FaultPhases.bound(fault.fault()).toNanos())
+            .filter(fault ->
+                fault.endedNanos() - fault.injectedNanos()
+                    > FaultPhases.bound(fault.fault()).toNanos())
             .count();
     boolean slow =
         facts.injections().stream()

@@ -112,13 +112,12 @@ public record Plan(
         newLength,
         seed,
         steps.stream()
-            .map(
-                step ->
-                    new Step(
-                        step.fault(),
-                        multiply(step.at(), times),
-                        multiply(step.length(), times),
-                        step.on()))
+            .map(step ->
+                new Step(
+                    step.fault(),
+                    multiply(step.at(), times),
+                    multiply(step.length(), times),
+                    step.on()))
             .toList(),
         regions);
   }

@@ -70,12 +70,10 @@ record RegionalLiveness(RegionLayout layout, FaultPhases phases, List<Stall> sta
     }
     return phases.nodes().stream()
         .filter(node -> phases.failsOver() || !fault.nodes().contains(node))
-        .filter(
-            node ->
-                victims(fault)
-                    .allMatch(
-                        down ->
-                            reach.isMet(layout, layout.regionOf(node), reached(node, fault, down))))
+        .filter(node ->
+            victims(fault)
+                .allMatch(
+                    down -> reach.isMet(layout, layout.regionOf(node), reached(node, fault, down))))
         .collect(Collectors.toSet());
   }
 

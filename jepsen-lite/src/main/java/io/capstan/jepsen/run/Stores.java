@@ -85,11 +85,10 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
       List<String> serverFaults,
       Optional<Path> faultsJar,
       Duration timeout) {
-    return preparing(
-        () -> {
-          requirePossible(plan);
-          return create(plan, jvm, serverFaults, faultsJar, timeout);
-        });
+    return preparing(() -> {
+      requirePossible(plan);
+      return create(plan, jvm, serverFaults, faultsJar, timeout);
+    });
   }
 
   private static Stores create(
@@ -108,11 +107,10 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
         faultsJar
             .or(() -> FaultsJar.find(System.getProperty("java.class.path")))
             .filter(Files::isRegularFile)
-            .orElseThrow(
-                () ->
-                    new UnsupportedFaultException(
-                        "clock, disk, migration and server faults need kv-server-faults, which"
-                            + " releases do not include; build a checkout, or pass --faults-jar"));
+            .orElseThrow(() ->
+                new UnsupportedFaultException(
+                    "clock, disk, migration and server faults need kv-server-faults, which"
+                        + " releases do not include; build a checkout, or pass --faults-jar"));
     settings.put(CapstanTarget.FAULTS, String.join(",", faults));
     return new Stores(jvm.with(jar.toAbsolutePath()), settings, timeout);
   }
@@ -158,10 +156,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     plan.steps().forEach(step -> Faults.requireSupportedBy(plan.backend(), step.fault()));
     fileSystem(plan)
         .flatMap(DiskFormat::missing)
-        .ifPresent(
-            reason -> {
-              throw new UnsupportedFaultException(reason);
-            });
+        .ifPresent(reason -> {
+          throw new UnsupportedFaultException(reason);
+        });
     if (plan.regions().isPresent()) {
       requirePossible(plan, plan.regions().get());
     } else if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
@@ -174,10 +171,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     } else {
       EtcdTarget.requireNetwork(plan.backend());
       EtcdTarget.unavailableReason()
-          .ifPresent(
-              reason -> {
-                throw new UnsupportedFaultException("etcd cannot be started: " + reason);
-              });
+          .ifPresent(reason -> {
+            throw new UnsupportedFaultException("etcd cannot be started: " + reason);
+          });
     }
   }
 

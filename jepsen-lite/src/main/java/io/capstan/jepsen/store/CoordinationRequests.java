@@ -118,9 +118,8 @@ public final class CoordinationRequests implements AutoCloseable {
     long revision = store.get(key).map(Coordinator.Row::revision).orElse(0L);
     return values
         .of(key, revision, limit)
-        .map(
-            all ->
-                Reply.ok("[" + String.join(" ", all) + "]", request.node(), "revision " + revision))
+        .map(all ->
+            Reply.ok("[" + String.join(" ", all) + "]", request.node(), "revision " + revision))
         .orElseGet(
             () -> Reply.fail("WATCH_BEHIND: the watch has not reached revision " + revision));
   }

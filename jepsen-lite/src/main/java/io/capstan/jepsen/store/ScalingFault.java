@@ -13,9 +13,8 @@ public record ScalingFault(Change change, Interruption interruption) {
       Stream.of(Change.values())
           .flatMap(
               change -> Stream.of(Interruption.values()).map(how -> new ScalingFault(change, how)))
-          .filter(
-              fault ->
-                  fault.migrates() || fault.hitsNode() || fault.interruption == Interruption.NONE)
+          .filter(fault ->
+              fault.migrates() || fault.hitsNode() || fault.interruption == Interruption.NONE)
           .collect(Collectors.toUnmodifiableMap(ScalingFault::name, fault -> fault));
 
   public enum Change {

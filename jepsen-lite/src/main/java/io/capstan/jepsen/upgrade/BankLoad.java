@@ -102,12 +102,11 @@ final class BankLoad implements AutoCloseable {
 
   /** Checks that the calls which the first release lacked are refused. */
   void expectRefusals() {
-    newCalls.forEach(
-        (feature, call) -> {
-          if (!feature.isIn(startingFormat) && !isRefused(call)) {
-            faults.add(feature + " worked before the upgrade was finished");
-          }
-        });
+    newCalls.forEach((feature, call) -> {
+      if (!feature.isIn(startingFormat) && !isRefused(call)) {
+        faults.add(feature + " worked before the upgrade was finished");
+      }
+    });
   }
 
   /** Starts a client of the new calls, which must work at once after the upgrade is finished. */
@@ -192,27 +191,25 @@ final class BankLoad implements AutoCloseable {
   private void moveByIncrements(byte[] from, byte[] to, long amount) {
     client
         .transactions()
-        .run(
-            tx -> {
-              tx.increment(KEYSPACE, from, -amount, Bounds.atLeast(0));
-              tx.increment(KEYSPACE, to, amount);
-            });
+        .run(tx -> {
+          tx.increment(KEYSPACE, from, -amount, Bounds.atLeast(0));
+          tx.increment(KEYSPACE, to, amount);
+        });
   }
 
   private void moveAfterRangeRead(byte[] from, byte[] to, long amount) {
     client
         .transactions()
-        .run(
-            tx -> {
-              for (Row row : reader.readIn(tx)) {
-                long balance = ClientTeller.decode(row.value());
-                if (Arrays.equals(row.key(), from)) {
-                  tx.put(KEYSPACE, from, ClientTeller.encode(balance - amount));
-                } else if (Arrays.equals(row.key(), to)) {
-                  tx.put(KEYSPACE, to, ClientTeller.encode(balance + amount));
-                }
-              }
-            });
+        .run(tx -> {
+          for (Row row : reader.readIn(tx)) {
+            long balance = ClientTeller.decode(row.value());
+            if (Arrays.equals(row.key(), from)) {
+              tx.put(KEYSPACE, from, ClientTeller.encode(balance - amount));
+            } else if (Arrays.equals(row.key(), to)) {
+              tx.put(KEYSPACE, to, ClientTeller.encode(balance + amount));
+            }
+          }
+        });
   }
 
   private void auditScan(ScanMethod method) {

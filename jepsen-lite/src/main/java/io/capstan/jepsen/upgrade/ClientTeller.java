@@ -26,11 +26,10 @@ public final class ClientTeller implements Teller {
   public void transfer(byte[] from, byte[] to, long amount) {
     client
         .transactions()
-        .run(
-            tx -> {
-              add(tx, from, -amount);
-              add(tx, to, amount);
-            });
+        .run(tx -> {
+          add(tx, from, -amount);
+          add(tx, to, amount);
+        });
   }
 
   private static void add(TransactionContext tx, byte[] account, long amount) {

@@ -70,20 +70,19 @@ final class FeedCheck {
 
   /** Compares the mirror, if it was started, with a scan. Call after the last write. */
   Optional<Verdict> judge() {
-    return mirror.map(
-        started -> {
-          try (started) {
-            Verdict caughtUp = started.catchUp(Mirror.now(rows));
-            List<Delivery> events = started.events();
-            long transactional =
-                events.stream().filter(event -> !event.transaction().isEmpty()).count();
-            Verdict followed =
-                new Verdict(
-                    transactional > 0 ? Verdict.Kind.VALID : Verdict.Kind.UNKNOWN,
-                    "%d events, %d of them from transfers".formatted(events.size(), transactional));
-            return Verdict.worst(
-                List.of(followed, caughtUp, MirrorChecker.equalsScan(events, Mirror.scan(rows))));
-          }
-        });
+    return mirror.map(started -> {
+      try (started) {
+        Verdict caughtUp = started.catchUp(Mirror.now(rows));
+        List<Delivery> events = started.events();
+        long transactional =
+            events.stream().filter(event -> !event.transaction().isEmpty()).count();
+        Verdict followed =
+            new Verdict(
+                transactional > 0 ? Verdict.Kind.VALID : Verdict.Kind.UNKNOWN,
+                "%d events, %d of them from transfers".formatted(events.size(), transactional));
+        return Verdict.worst(
+            List.of(followed, caughtUp, MirrorChecker.equalsScan(events, Mirror.scan(rows))));
+      }
+    });
   }
 }

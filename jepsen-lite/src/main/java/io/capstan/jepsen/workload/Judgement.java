@@ -39,9 +39,8 @@ public record Judgement(
   /** Adds the results for other keys, keeping the worse verdict on each guarantee. */
   Judgement and(Judgement other) {
     Map<Guarantee, Verdict> worst = new TreeMap<>(verdicts);
-    other.verdicts.forEach(
-        (guarantee, verdict) ->
-            worst.merge(guarantee, verdict, (one, two) -> Verdict.worst(List.of(one, two))));
+    other.verdicts.forEach((guarantee, verdict) ->
+        worst.merge(guarantee, verdict, (one, two) -> Verdict.worst(List.of(one, two))));
     return new Judgement(
         worst,
         Stream.concat(findings.stream(), other.findings.stream()).toList(),

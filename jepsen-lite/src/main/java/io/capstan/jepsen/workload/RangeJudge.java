@@ -107,15 +107,14 @@ final class RangeJudge {
         Map<String, Interval> changes =
             changes(read, transfers.getOrDefault(read.invoke().key(), List.of()));
         BankChecker.balances(read)
-            .forEach(
-                (account, balance) -> {
-                  Interval allowed =
-                      Interval.OPENING.plus(changes.getOrDefault(account, new Interval(0, 0)));
-                  balances.record(
-                      !allowed.contains(balance),
-                      "%s, but the transfers leave %s with %d to %d"
-                          .formatted(read, account, allowed.min, allowed.max));
-                });
+            .forEach((account, balance) -> {
+              Interval allowed =
+                  Interval.OPENING.plus(changes.getOrDefault(account, new Interval(0, 0)));
+              balances.record(
+                  !allowed.contains(balance),
+                  "%s, but the transfers leave %s with %d to %d"
+                      .formatted(read, account, allowed.min, allowed.max));
+            });
       }
     }
     return balances.verdict();
@@ -151,11 +150,10 @@ final class RangeJudge {
 
   private static boolean overlapsAnother(Operation one, Map<String, List<Operation>> byKey) {
     return byKey.getOrDefault(one.invoke().key(), List.of()).stream()
-        .anyMatch(
-            other ->
-                other.start() != one.start()
-                    && other.start() < one.finish()
-                    && one.start() < other.finish());
+        .anyMatch(other ->
+            other.start() != one.start()
+                && other.start() < one.finish()
+                && one.start() < other.finish());
   }
 
   private static Map<String, List<Operation>> byKey(

@@ -72,12 +72,11 @@ record RangeWorkload(String name, String description, List<Subworkload> subworkl
   @Override
   public Judgement judge(LaneHistory lane, Bounds bounds) {
     return subworkloads.stream()
-        .map(
-            subworkload ->
-                subworkload.judge.apply(
-                    HistoryTransforms.filterKeys(
-                        key -> key.startsWith(subworkload.prefix), lane.history()),
-                    bounds))
+        .map(subworkload ->
+            subworkload.judge.apply(
+                HistoryTransforms.filterKeys(
+                    key -> key.startsWith(subworkload.prefix), lane.history()),
+                bounds))
         .reduce(Judgement::and)
         .orElseThrow();
   }

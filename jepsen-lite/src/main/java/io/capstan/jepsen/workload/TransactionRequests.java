@@ -109,11 +109,10 @@ public final class TransactionRequests implements Workload.Requests {
     List<MicroOp> steps =
         Stream.generate(() -> client.anyOf(ROWS))
             .limit(random.nextInt(2, 6))
-            .map(
-                row ->
-                    client.choosesRead()
-                        ? MicroOp.read(row, List.of())
-                        : MicroOp.append(row, client.nextValue()))
+            .map(row ->
+                client.choosesRead()
+                    ? MicroOp.read(row, List.of())
+                    : MicroOp.append(row, client.nextValue()))
             .toList();
     List<String> written =
         steps.stream().filter(step -> !step.isRead()).map(MicroOp::key).distinct().toList();

@@ -17,10 +17,9 @@ class MonotonicReadsTest {
     return HistoryText.of(
             Arrays.stream(text.split("; ", -1))
                 .map(read -> read.split(" ", -1))
-                .map(
-                    w ->
-                        "%s i read %s nil; %s %s read %s %s"
-                            .formatted(w[0], w[2], w[0], w[1], w[2], w[3]))
+                .map(w ->
+                    "%s i read %s nil; %s %s read %s %s"
+                        .formatted(w[0], w[2], w[0], w[1], w[2], w[3]))
                 .collect(Collectors.joining("; ")))
         .operations();
   }

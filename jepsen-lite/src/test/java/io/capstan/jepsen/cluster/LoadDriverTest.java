@@ -34,13 +34,12 @@ final class LoadDriverTest {
     assertEquals(0, numbers.take());
     assertEquals(1, numbers.take());
     CountDownLatch stopping = new CountDownLatch(1);
-    driver.start(
-        () -> {
-          while (driver.isRunning()) {
-            Thread.onSpinWait();
-          }
-          stopping.countDown();
-        });
+    driver.start(() -> {
+      while (driver.isRunning()) {
+        Thread.onSpinWait();
+      }
+      stopping.countDown();
+    });
 
     CompletableFuture<Void> stopped = CompletableFuture.runAsync(driver::stop);
     stopping.await();
@@ -54,10 +53,9 @@ final class LoadDriverTest {
   @Test
   void stopReportsAClientThatThrew() {
     RuntimeException bug = new IllegalArgumentException("a bug");
-    driver.start(
-        () -> {
-          throw bug;
-        });
+    driver.start(() -> {
+      throw bug;
+    });
     assertSame(bug, assertThrows(IllegalStateException.class, driver::stop).getCause());
     assertTrue(driver.hasFailed());
   }

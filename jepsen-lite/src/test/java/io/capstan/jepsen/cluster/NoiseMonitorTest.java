@@ -78,10 +78,9 @@ class NoiseMonitorTest {
 
   @Test
   void aLoopThatWasShutDownDoesNotStall() {
-    monitor.watch(
-        task -> {
-          throw new RejectedExecutionException();
-        });
+    monitor.watch(task -> {
+      throw new RejectedExecutionException();
+    });
     beatFor(3_000);
     assertEquals(List.of(), monitor.stop().stalls());
   }

@@ -178,11 +178,10 @@ class ClientAcrossSplitsIT {
     fill("strong");
     fill("pinned");
     var changes =
-        CompletableFuture.runAsync(
-            () -> {
-              shards.merge(0, shards.split(0));
-              shards.split(0);
-            });
+        CompletableFuture.runAsync(() -> {
+          shards.merge(0, shards.split(0));
+          shards.split(0);
+        });
     List<Path> backups = new ArrayList<>();
     do {
       backups.add(lab.directory("backup" + backups.size()));

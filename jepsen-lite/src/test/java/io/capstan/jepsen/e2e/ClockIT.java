@@ -153,9 +153,8 @@ class ClockIT {
         TIMEOUT,
         () ->
             cluster.nodes().stream()
-                .allMatch(
-                    node ->
-                        Math.abs(skewMillis(node) - (node == skewed ? of.toMillis() : 0)) < 1000));
+                .allMatch(node ->
+                    Math.abs(skewMillis(node) - (node == skewed ? of.toMillis() : 0)) < 1000));
   }
 
   private long skewMillis(ServerProcess node) {

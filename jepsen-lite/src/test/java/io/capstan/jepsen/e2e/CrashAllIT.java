@@ -116,11 +116,10 @@ class CrashAllIT {
   private static void assertEqualReplicas(CapstanClient client) {
     Map<Integer, Map<String, String>> hashes = hashes(client);
     assertEquals(2, hashes.size(), () -> "shards: " + hashes);
-    hashes.forEach(
-        (shard, byNode) -> {
-          assertEquals(3, byNode.size(), () -> "shard " + shard + ": " + byNode);
-          assertEquals(1, new HashSet<>(byNode.values()).size(), () -> shard + ": " + byNode);
-        });
+    hashes.forEach((shard, byNode) -> {
+      assertEquals(3, byNode.size(), () -> "shard " + shard + ": " + byNode);
+      assertEquals(1, new HashSet<>(byNode.values()).size(), () -> shard + ": " + byNode);
+    });
   }
 
   /** Returns the digests by shard and node. */

@@ -29,11 +29,10 @@ final class Endpoints {
       @Override
       public Optional<String> get(String key) {
         GetResult got =
-            call(
-                () ->
-                    node.data()
-                        .get(NodeCalls.get("eventual", key, io.capstan.v1.Level.LEVEL_EVENTUAL))
-                        .getResult());
+            call(() ->
+                node.data()
+                    .get(NodeCalls.get("eventual", key, io.capstan.v1.Level.LEVEL_EVENTUAL))
+                    .getResult());
         return got.getFound() ? Optional.of(got.getValue().toStringUtf8()) : Optional.empty();
       }
 

@@ -148,11 +148,10 @@ class EventualIT {
       room.acquireUninterruptibly();
       all.add(
           rows.put(key.getBytes(UTF_8), ("value-" + i).getBytes(UTF_8))
-              .handle(
-                  (done, failure) -> {
-                    room.release();
-                    return failure == null;
-                  }));
+              .handle((done, failure) -> {
+                room.release();
+                return failure == null;
+              }));
     }
     int again = 0;
     for (int i = from; i < to; i++) {

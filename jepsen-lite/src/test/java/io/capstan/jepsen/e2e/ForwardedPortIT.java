@@ -305,11 +305,9 @@ class ForwardedPortIT {
         new Forwarder(
             port,
             Stream.of(nodes)
-                .map(
-                    node ->
-                        new InetSocketAddress(
-                            node.plan().settings().getOrDefault("listen", NodePlan.HOST),
-                            port(node)))
+                .map(node ->
+                    new InetSocketAddress(
+                        node.plan().settings().getOrDefault("listen", NodePlan.HOST), port(node)))
                 .toList()));
   }
 

@@ -96,13 +96,12 @@ class KilledRestoreIT {
   private Path backUp() {
     ProcessCluster old = lab.cluster(1, Map.of());
     CapstanClient client = lab.client(old.addresses());
-    ROWS.forEach(
-        (name, rows) -> {
-          for (int i = 0; i < rows; i++) {
-            byte[] key = ("row" + i).getBytes(UTF_8);
-            var unused = get(client.keyspaceAsync(name).put(key, value(key), Duration.ofHours(2)));
-          }
-        });
+    ROWS.forEach((name, rows) -> {
+      for (int i = 0; i < rows; i++) {
+        byte[] key = ("row" + i).getBytes(UTF_8);
+        var unused = get(client.keyspaceAsync(name).put(key, value(key), Duration.ofHours(2)));
+      }
+    });
     Path backups = lab.directory("backups");
     assertEquals(
         0, kv.run("backup", "create", backups, "--server", old.addresses().get(0)), kv::err);

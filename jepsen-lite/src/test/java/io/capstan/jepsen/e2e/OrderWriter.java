@@ -41,10 +41,8 @@ public final class OrderWriter implements Function<String, Map<String, String>> 
       orders.touch(bytes(prefix + "1"), Duration.ofDays(1));
       orders.batchWrite(List.of(WriteOp.put(bytes(prefix + "2"), bytes(OPEN))));
       orders.compareAndSet(bytes(prefix + "3"), Expected.value(bytes(OPEN)), bytes(DONE));
-      client.transact(
-          tx ->
-              List.of("4", "5")
-                  .forEach(name -> tx.put(KEYSPACE, bytes(prefix + name), bytes(DONE))));
+      client.transact(tx ->
+          List.of("4", "5").forEach(name -> tx.put(KEYSPACE, bytes(prefix + name), bytes(DONE))));
       orders.delete(bytes(prefix + "deleted"));
       orders.deleteRange(ScanRange.prefix(bytes(prefix + "range")));
       Map<String, String> rows = new TreeMap<>();

@@ -295,11 +295,10 @@ final class Partition {
     for (Side side : List.of(alone, majority)) {
       assertEquals(rows, side.rows(), () -> "in the rows of " + side.nodes());
     }
-    unacknowledged.forEach(
-        (key, failure) -> {
-          Optional<String> value = new Side(ALL, everywhere).getStrong(key);
-          assertTrue(value.isEmpty() || !failure.definite(), key + " was refused");
-        });
+    unacknowledged.forEach((key, failure) -> {
+      Optional<String> value = new Side(ALL, everywhere).getStrong(key);
+      assertTrue(value.isEmpty() || !failure.definite(), key + " was refused");
+    });
   }
 
   private static long millis(long nanos) {

@@ -171,10 +171,9 @@ class RecoverShardsIT {
           }
         };
     List<CompletableFuture<Void>> tellers =
-        Stream.generate(
-                () ->
-                    CompletableFuture.runAsync(
-                        transfers, task -> Threads.daemon("teller", task).start()))
+        Stream.generate(() ->
+                CompletableFuture.runAsync(
+                    transfers, task -> Threads.daemon("teller", task).start()))
             .limit(8)
             .toList();
     try {
@@ -189,13 +188,12 @@ class RecoverShardsIT {
   /** Moves one unit between two accounts, and writes two ledger rows. */
   private void transfer() {
     int id = started.incrementAndGet();
-    client.transact(
-        tx -> {
-          tx.increment("strong", bytes("account" + id % ACCOUNTS), -1);
-          tx.increment("strong", bytes("account" + (7 * id + 11) % ACCOUNTS), 1);
-          tx.put("strong", bytes("debit" + id), bytes(""));
-          tx.put("strong", bytes("credit" + id), bytes(""));
-        });
+    client.transact(tx -> {
+      tx.increment("strong", bytes("account" + id % ACCOUNTS), -1);
+      tx.increment("strong", bytes("account" + (7 * id + 11) % ACCOUNTS), 1);
+      tx.put("strong", bytes("debit" + id), bytes(""));
+      tx.put("strong", bytes("credit" + id), bytes(""));
+    });
     committed.incrementAndGet();
   }
 
@@ -218,12 +216,11 @@ class RecoverShardsIT {
                 .getResult();
         assertTrue(page.getNext().isEmpty());
         page.getRowsList()
-            .forEach(
-                row ->
-                    versions.merge(
-                        row.getKey().toStringUtf8(),
-                        number(row.getVersion().toByteArray()),
-                        Math::max));
+            .forEach(row ->
+                versions.merge(
+                    row.getKey().toStringUtf8(),
+                    number(row.getVersion().toByteArray()),
+                    Math::max));
       }
     }
   }

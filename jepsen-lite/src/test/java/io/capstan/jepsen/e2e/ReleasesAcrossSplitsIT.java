@@ -112,13 +112,12 @@ class ReleasesAcrossSplitsIT {
       List<Future<?>> running = new ArrayList<>(List.of(changed));
       for (Callable<?> client : clients) {
         running.add(
-            threads.submit(
-                () -> {
-                  while (!changed.isDone()) {
-                    client.call();
-                  }
-                  return client.call();
-                }));
+            threads.submit(() -> {
+              while (!changed.isDone()) {
+                client.call();
+              }
+              return client.call();
+            }));
       }
       for (Future<?> each : running) {
         each.get();

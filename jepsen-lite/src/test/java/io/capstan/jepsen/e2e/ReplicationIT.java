@@ -76,12 +76,11 @@ class ReplicationIT {
   }
 
   private void assertNothingIsLost(CapstanClient client) {
-    written.forEach(
-        (keyspace, rows) -> {
-          assertFalse(rows.isEmpty());
-          assertEquals(rows, new HashSet<>(Rows.values(client.keyspaceAsync(keyspace))));
-          Lab.measured("replication: %d rows in keyspace %s", rows.size(), keyspace);
-        });
+    written.forEach((keyspace, rows) -> {
+      assertFalse(rows.isEmpty());
+      assertEquals(rows, new HashSet<>(Rows.values(client.keyspaceAsync(keyspace))));
+      Lab.measured("replication: %d rows in keyspace %s", rows.size(), keyspace);
+    });
   }
 
   private CapstanClient startLoad(ProcessCluster cluster) {

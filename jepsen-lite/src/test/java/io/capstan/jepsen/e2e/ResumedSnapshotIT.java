@@ -63,10 +63,9 @@ class ResumedSnapshotIT {
         Lab.TIMEOUT,
         () ->
             cluster.othersThan("n3").stream()
-                .allMatch(
-                    node ->
-                        status(cluster, node).getShardsList().stream()
-                            .anyMatch(shard -> shard.getLogBytes() < ROWS * VALUE_BYTES / 2)));
+                .allMatch(node ->
+                    status(cluster, node).getShardsList().stream()
+                        .anyMatch(shard -> shard.getLogBytes() < ROWS * VALUE_BYTES / 2)));
     Writes writes = lab.writes(client.keyspaceAsync("strong"), 1);
     FutureTask<Boolean> writer = startWriting(writes);
 
@@ -122,12 +121,11 @@ class ResumedSnapshotIT {
   private FutureTask<Boolean> startWriting(Writes writes) {
     lab.<AutoCloseable>closing(() -> writing.set(false));
     var writer =
-        new FutureTask<>(
-            () -> {
-              writes.add(() -> Poll.system().pause() && writing.get());
-              writes.awaitAll();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          writes.add(() -> Poll.system().pause() && writing.get());
+          writes.awaitAll();
+          return true;
+        });
     Threads.start("writer", writer);
     return writer;
   }
@@ -136,11 +134,9 @@ class ResumedSnapshotIT {
   private static void killSource(ProcessCluster cluster) {
     ServerProcess source =
         cluster.othersThan("n3").stream()
-            .filter(
-                node ->
-                    Objects.requireNonNull(node.plan().data().resolve("copies").toFile().list())
-                            .length
-                        > 0)
+            .filter(node ->
+                Objects.requireNonNull(node.plan().data().resolve("copies").toFile().list()).length
+                    > 0)
             .findFirst()
             .orElseThrow();
     cluster.othersThan("n3").forEach(ServerProcess::kill);

@@ -175,12 +175,11 @@ class SliceIngestionIT {
 
   private void assertNothingLost(ServerProcess receiver) {
     Lab.awaitAgreement(client);
-    expected.forEach(
-        (key, value) ->
-            assertEquals(
-                value,
-                rows.get(key.getBytes(UTF_8)).value().map(row -> new String(row.bytes(), UTF_8)),
-                key));
+    expected.forEach((key, value) ->
+        assertEquals(
+            value,
+            rows.get(key.getBytes(UTF_8)).value().map(row -> new String(row.bytes(), UTF_8)),
+            key));
     long sum = keys.subList(0, CRDTS).stream().mapToLong(crdts::count).sum();
     assertTrue(0 < increments && increments <= sum && sum <= rounds, sum + " of " + increments);
     keys.subList(0, CRDTS).forEach(key -> elements.removeAll(crdts.elements(key)));
@@ -191,10 +190,9 @@ class SliceIngestionIT {
 
   private Optional<ServerProcess> source() {
     return cluster.nodes().stream()
-        .filter(
-            node ->
-                files(node.plan().data().resolve("copies"))
-                    .anyMatch(file -> file.getName().startsWith("export-")))
+        .filter(node ->
+            files(node.plan().data().resolve("copies"))
+                .anyMatch(file -> file.getName().startsWith("export-")))
         .findFirst();
   }
 

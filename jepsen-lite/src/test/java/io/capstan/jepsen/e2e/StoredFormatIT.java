@@ -230,14 +230,12 @@ class StoredFormatIT {
     var token =
         SessionToken.parse(Files.readAllBytes(stored.resolve(StoredRelease4.REGIONAL_SESSION)));
     RequestOptions local = RequestOptions.DEFAULT.withQuorum(Quorum.LOCAL_MAJORITY);
-    regions.forEach(
-        (id, region) -> {
-          CapstanClient client =
-              lab.client(
-                  Lab.clientBuilder().seeds(cluster.addresses()).region(region).session(token));
-          assertEquals(region, get(client.cluster()).regionOf(id));
-          assertEquals("rope", value(client.keyspace("eventual").with(local), "cart"), region);
-        });
+    regions.forEach((id, region) -> {
+      CapstanClient client =
+          lab.client(Lab.clientBuilder().seeds(cluster.addresses()).region(region).session(token));
+      assertEquals(region, get(client.cluster()).regionOf(id));
+      assertEquals("rope", value(client.keyspace("eventual").with(local), "cart"), region);
+    });
     Lab.awaitAgreement(lab.client(cluster.addresses()));
   }
 
@@ -301,12 +299,11 @@ class StoredFormatIT {
   private static List<String> keysInShortPages(Keyspace rows) {
     List<String> keys = new ArrayList<>();
     rows.scan(ScanRange.all().pageRows(100))
-        .forEachRemaining(
-            row -> {
-              if (row.expiresAt().isEmpty()) {
-                keys.add(text(row.key()));
-              }
-            });
+        .forEachRemaining(row -> {
+          if (row.expiresAt().isEmpty()) {
+            keys.add(text(row.key()));
+          }
+        });
     return keys;
   }
 

@@ -213,13 +213,12 @@ final class StoredRelease2 {
     assertEquals(
         CONFLICTS,
         get(client.conflicts("eventual").list(new byte[0], 0, 0)).conflicts().stream()
-            .map(
-                conflict ->
-                    List.of(
-                        conflict.getKey().toStringUtf8(),
-                        conflict.getLost().getValue().toStringUtf8(),
-                        hex(conflict.getLost().getVersion().toByteArray()),
-                        hex(conflict.getLostTo().toByteArray())))
+            .map(conflict ->
+                List.of(
+                    conflict.getKey().toStringUtf8(),
+                    conflict.getLost().getValue().toStringUtf8(),
+                    hex(conflict.getLost().getVersion().toByteArray()),
+                    hex(conflict.getLostTo().toByteArray())))
             .toList());
   }
 

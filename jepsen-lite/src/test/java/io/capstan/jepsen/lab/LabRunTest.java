@@ -76,13 +76,12 @@ class LabRunTest {
   @Test
   void aSeedThatThrowsIsRecordedAsAnErrorAndTheRunContinues() {
     Lab lab =
-        kit.lab(
-            seed -> {
-              if (seed == 2) {
-                throw new java.io.IOException("no disk");
-              }
-              return new Outcome(1, "GOOD", true, java.util.Map.of());
-            });
+        kit.lab(seed -> {
+          if (seed == 2) {
+            throw new java.io.IOException("no disk");
+          }
+          return new Outcome(1, "GOOD", true, java.util.Map.of());
+        });
     assertFalse(run(lab, "c", SEEDS, false));
     List<ResultLine> lines = ResultsFile.read(files.results());
     assertEquals(4, lines.size());
@@ -103,13 +102,12 @@ class LabRunTest {
   @Test
   void anInterruptedRunIsReportedAsEndedEarlyAndCanResume() {
     Lab dies =
-        kit.lab(
-            seed -> {
-              if (seed == 3) {
-                throw new OutOfMemoryError("stands for the end of the process");
-              }
-              return new Outcome(1, "GOOD", true, java.util.Map.of());
-            });
+        kit.lab(seed -> {
+          if (seed == 3) {
+            throw new OutOfMemoryError("stands for the end of the process");
+          }
+          return new Outcome(1, "GOOD", true, java.util.Map.of());
+        });
     org.junit.jupiter.api.Assertions.assertThrows(
         OutOfMemoryError.class, () -> run(dies, "c", SEEDS, false));
     LabStatus standing = LabStatus.of(kit.lab(9), files).orElseThrow();

@@ -53,10 +53,9 @@ final class HostileText {
     Optional<KeyFinding.Witness> witness =
         finding
             .witness()
-            .map(
-                one ->
-                    new KeyFinding.Witness(
-                        one.failingEvents(), one.shortest(), in(one.conflict(), text)));
+            .map(one ->
+                new KeyFinding.Witness(
+                    one.failingEvents(), one.shortest(), in(one.conflict(), text)));
     return new KeyFinding(text, verdict, finding.operations(), text, finding.steps(), witness);
   }
 

@@ -49,12 +49,11 @@ final class ParsedJson {
 
   List<String> all(String pathPattern) {
     List<String> found = new ArrayList<>();
-    leaves.forEach(
-        (path, value) -> {
-          if (path.matches(pathPattern)) {
-            found.add(value);
-          }
-        });
+    leaves.forEach((path, value) -> {
+      if (path.matches(pathPattern)) {
+        found.add(value);
+      }
+    });
     return found;
   }
 }

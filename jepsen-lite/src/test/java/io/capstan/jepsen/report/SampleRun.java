@@ -176,10 +176,9 @@ final class SampleRun {
     }
     List<Plan.Step> steps =
         faults.stream()
-            .map(
-                fault ->
-                    new Plan.Step(
-                        fault.fault(), Duration.ofSeconds(9), Duration.ofSeconds(10), List.of()))
+            .map(fault ->
+                new Plan.Step(
+                    fault.fault(), Duration.ofSeconds(9), Duration.ofSeconds(10), List.of()))
             .toList();
     return new RunResult(
         Verdict.worst(lanes.stream().map(RunResult.LaneResult::verdict).toList()),

@@ -137,10 +137,8 @@ class HarnessTest {
 
   @Test
   void finalReadsOnAFailingNodeAreRetriedForOnlyOneKey() throws IOException {
-    store.answering(
-        delegate ->
-            request ->
-                request.node().equals("n2") ? Reply.fail("not served") : delegate.call(request));
+    store.answering(delegate ->
+        request -> request.node().equals("n2") ? Reply.fail("not served") : delegate.call(request));
     Plan plan = plan("register", NO_FAULTS);
     List<Operation> operations = run(plan).lanes().get(0).operations();
     long keys = operations.stream().map(one -> one.invoke().key()).distinct().count();
@@ -166,12 +164,11 @@ class HarnessTest {
 
   @Test
   void aNonNumericCounterReadIsInvalid() throws IOException {
-    store.answering(
-        delegate ->
-            request ->
-                request.operation().equals("read")
-                    ? Reply.ok("abc", "n1", "")
-                    : delegate.call(request));
+    store.answering(delegate ->
+        request ->
+            request.operation().equals("read")
+                ? Reply.ok("abc", "n1", "")
+                : delegate.call(request));
     RunResult result = run(plan("counter", NO_FAULTS));
     assertEquals(Verdict.Kind.INVALID, result.verdict().kind());
     assertTrue(result.verdict().reason().contains("no invention"), result.verdict()::reason);
@@ -182,10 +179,9 @@ class HarnessTest {
   void anExceptionDuringARunIsNotReportedAsARefusedPlan() throws IOException {
     Plan plan = plan("register", NO_FAULTS);
     RunDirectory directory = directory(plan);
-    store.onStart(
-        () -> {
-          throw new IllegalArgumentException("a bug");
-        });
+    store.onStart(() -> {
+      throw new IllegalArgumentException("a bug");
+    });
     IllegalArgumentException bug =
         assertThrows(IllegalArgumentException.class, () -> run(plan, directory));
     assertEquals("a bug", bug.getMessage());

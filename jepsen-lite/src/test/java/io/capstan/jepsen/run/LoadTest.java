@@ -55,13 +55,12 @@ class LoadTest {
   void everyRequestIsRecordedWithItsCompletion() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
     List<Request> received = new CopyOnWriteArrayList<>();
-    store.answering(
-        delegate ->
-            request -> {
-              received.add(request);
-              asked.countDown();
-              return delegate.call(request);
-            });
+    store.answering(delegate ->
+        request -> {
+          received.add(request);
+          asked.countDown();
+          return delegate.call(request);
+        });
     runUntil(asked);
 
     assertEquals(received.size(), load.sentRequests().size());
@@ -78,14 +77,13 @@ class LoadTest {
   void aClientGetsANewProcessIdAfterAnUnknownOutcome() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
     AtomicInteger calls = new AtomicInteger();
-    store.answering(
-        delegate ->
-            request -> {
-              asked.countDown();
-              return calls.incrementAndGet() % 4 == 0
-                  ? Reply.info("a time-out")
-                  : delegate.call(request);
-            });
+    store.answering(delegate ->
+        request -> {
+          asked.countDown();
+          return calls.incrementAndGet() % 4 == 0
+              ? Reply.info("a time-out")
+              : delegate.call(request);
+        });
     runUntil(asked);
 
     List<Operation> unknown = operations().stream().filter(Operation::unknown).toList();
@@ -103,12 +101,11 @@ class LoadTest {
   @Test
   void aClientKeepsItsProcessIdAfterADefiniteFailure() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
-    store.answering(
-        delegate ->
-            request -> {
-              asked.countDown();
-              return Reply.fail("no");
-            });
+    store.answering(delegate ->
+        request -> {
+          asked.countDown();
+          return Reply.fail("no");
+        });
     runUntil(asked);
     assertEquals(
         CLIENTS, operations().stream().map(one -> one.invoke().process()).distinct().count());
@@ -118,13 +115,12 @@ class LoadTest {
   void stopWaitsForInFlightRequests() throws Exception {
     CountDownLatch asked = new CountDownLatch(CLIENTS);
     CountDownLatch answered = new CountDownLatch(1);
-    store.answering(
-        delegate ->
-            request -> {
-              asked.countDown();
-              await(answered);
-              return delegate.call(request);
-            });
+    store.answering(delegate ->
+        request -> {
+          asked.countDown();
+          await(answered);
+          return delegate.call(request);
+        });
     startAll();
     assertTrue(asked.await(30, SECONDS));
     CompletableFuture<Void> stopped = CompletableFuture.runAsync(load::stop);
@@ -154,12 +150,11 @@ class LoadTest {
   void stopReportsAClientThatThrew() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     IllegalArgumentException bug = new IllegalArgumentException("a bug");
-    store.answering(
-        delegate ->
-            request -> {
-              asked.countDown();
-              throw bug;
-            });
+    store.answering(delegate ->
+        request -> {
+          asked.countDown();
+          throw bug;
+        });
     startAll();
     assertTrue(asked.await(30, SECONDS));
     IllegalStateException thrown = assertThrows(IllegalStateException.class, load::stop);

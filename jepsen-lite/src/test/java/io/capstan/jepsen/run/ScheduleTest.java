@@ -68,9 +68,8 @@ class ScheduleTest {
     for (long seed = 0; seed < 20; seed++) {
       List<Plan.Step> steps = Schedule.of(faults, Schedule.lengthFor(faults), Randoms.seeded(seed));
       assertEquals(faults, steps.stream().map(Plan.Step::fault).toList());
-      steps.forEach(
-          step ->
-              assertTrue(step.length().minus(FaultPhases.bound(step.fault())).toSeconds() >= 7));
+      steps.forEach(step ->
+          assertTrue(step.length().minus(FaultPhases.bound(step.fault())).toSeconds() >= 7));
     }
   }
 }

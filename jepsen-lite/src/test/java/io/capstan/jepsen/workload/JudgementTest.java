@@ -181,7 +181,8 @@ class JudgementTest {
             """
             0 i write x 1; 0 ok write x 1; 1 i read x nil; 1 ok read x 1;
             1 i write y 2; 1 ok write y 2; 2 i read y nil; 2 ok read y 2;
-            2 i read x nil; 2 ok read x nil""");
+            2 i read x nil; 2 ok read x nil\
+            """);
     Lane perKey = new Lane("eventual", "", "", Set.of(), Optional.empty(), false, true, false);
     assertEquals(Verdict.Kind.INVALID, writesFollowReads(LANE, history));
     assertEquals(Verdict.Kind.UNKNOWN, writesFollowReads(perKey, history));
@@ -229,7 +230,8 @@ class JudgementTest {
         HistoryText.of(
             """
             0 i write x 1; 0 ok write x 1; 0 i write x 2; 0 ok write x 2;
-            1 i read x nil n1; 1 ok read x 2 %s; 2 i read x nil n2; 2 ok read x 1 %s"""
+            1 i read x nil n1; 1 ok read x 2 %s; 2 i read x nil n2; 2 ok read x 1 %s\
+            """
                 .formatted(first, second));
     Lane lane = new Lane("l", "", "", Set.of(), Optional.empty(), false, true, localReads);
     Judgement judgement =
@@ -267,9 +269,8 @@ class JudgementTest {
     Workloads.named(name)
         .judge(nothing, BOUNDS)
         .verdicts()
-        .forEach(
-            (guarantee, verdict) ->
-                assertEquals(Verdict.Kind.UNKNOWN, verdict.kind(), guarantee + verdict.reason()));
+        .forEach((guarantee, verdict) ->
+            assertEquals(Verdict.Kind.UNKNOWN, verdict.kind(), guarantee + verdict.reason()));
   }
 
   @ParameterizedTest

@@ -26,11 +26,11 @@ class RangeWorkloadTest {
       History history =
           HistoryText.of(
               """
-          0 i %1$s k [[r,a0,[]],[r,a1,[]]];
-          1 i txn-cas k [[append,a0,1]]; 1 ok txn-cas k [[r,a0,[]],[append,a0,1]];
-          2 i txn-cas k [[append,a1,2]]; 2 ok txn-cas k [[r,a1,[]],[append,a1,2]];
-          0 ok %1$s k [[r,a0,%2$s],[r,a1,%3$s]]
-          """
+              0 i %1$s k [[r,a0,[]],[r,a1,[]]];
+              1 i txn-cas k [[append,a0,1]]; 1 ok txn-cas k [[r,a0,[]],[append,a0,1]];
+              2 i txn-cas k [[append,a1,2]]; 2 ok txn-cas k [[r,a1,[]],[append,a1,2]];
+              0 ok %1$s k [[r,a0,%2$s],[r,a1,%3$s]]
+              """
                   .formatted(scan, first, second));
       assertEquals(
           anomaly,
@@ -55,9 +55,9 @@ class RangeWorkloadTest {
     History history =
         HistoryText.of(
             """
-        0 i transfer-by-increments k [a0,a1,5]; 0 %s transfer-by-increments k nil;
-        1 i read-balances k nil; 1 ok read-balances k {a0,%d,a1,%d}
-        """
+            0 i transfer-by-increments k [a0,a1,5]; 0 %s transfer-by-increments k nil;
+            1 i read-balances k nil; 1 ok read-balances k {a0,%d,a1,%d}
+            """
                 .formatted(outcome, 20 - moved, 20 + moved));
     assertEquals(
         expected,

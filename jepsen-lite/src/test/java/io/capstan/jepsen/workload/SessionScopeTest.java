@@ -29,9 +29,9 @@ class SessionScopeTest {
     History history =
         HistoryText.of(
             """
-        0 i write %1$s 1; 0 ok write %1$s 1; 0 i write %2$s 2; 0 ok write %2$s 2;
-        1 i read %2$s nil; 1 ok read %2$s 2; 1 i read %1$s nil; 1 ok read %1$s nil
-        """
+            0 i write %1$s 1; 0 ok write %1$s 1; 0 i write %2$s 2; 0 ok write %2$s 2;
+            1 i read %2$s nil; 1 ok read %2$s 2; 1 i read %1$s nil; 1 ok read %1$s nil
+            """
                 .formatted(keyIn(first), keyIn(second)));
     Judgement found =
         Workloads.named("session")

@@ -48,27 +48,24 @@ public final class AdminRetries {
 
   /** Reports a timeout or unknown outcome as UNAVAILABLE, because the call is safe to repeat. */
   public static <T> CompletionStage<T> asRead(CompletionStage<T> answer) {
-    return answer.exceptionallyCompose(
-        failure -> {
-          CapstanException cause = GrpcErrors.fromStatus(failure);
-          return CompletableFuture.failedFuture(
-              cause.failure() == Failure.DEADLINE_EXCEEDED
-                      || cause.failure() == Failure.OUTCOME_UNKNOWN
-                  ? CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage())
-                  : cause);
-        });
+    return answer.exceptionallyCompose(failure -> {
+      CapstanException cause = GrpcErrors.fromStatus(failure);
+      return CompletableFuture.failedFuture(
+          cause.failure() == Failure.DEADLINE_EXCEEDED || cause.failure() == Failure.OUTCOME_UNKNOWN
+              ? CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage())
+              : cause);
+    });
   }
 
   /** Reports a timeout as OUTCOME_UNKNOWN, because the change may have been applied. */
   private static <T> CompletableFuture<T> asChange(CompletableFuture<T> answer) {
-    return answer.exceptionallyCompose(
-        failure -> {
-          CapstanException cause = GrpcErrors.fromStatus(failure);
-          return CompletableFuture.failedFuture(
-              cause.failure() == Failure.DEADLINE_EXCEEDED
-                  ? CapstanException.of(Failure.OUTCOME_UNKNOWN, cause.error().getMessage())
-                  : cause);
-        });
+    return answer.exceptionallyCompose(failure -> {
+      CapstanException cause = GrpcErrors.fromStatus(failure);
+      return CompletableFuture.failedFuture(
+          cause.failure() == Failure.DEADLINE_EXCEEDED
+              ? CapstanException.of(Failure.OUTCOME_UNKNOWN, cause.error().getMessage())
+              : cause);
+    });
   }
 
   /** Sends a read or an idempotent change, which may be repeated after any transient failure. */
@@ -87,14 +84,13 @@ public final class AdminRetries {
   public static String address(ClusterView view, String nodeId) {
     return view.node(nodeId)
         .map(Node::getAddress)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT,
-                    "no member has the id \""
-                        + nodeId
-                        + "\"; the members are "
-                        + view.nodes().stream().map(Node::getId).toList()));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INVALID_ARGUMENT,
+                "no member has the id \""
+                    + nodeId
+                    + "\"; the members are "
+                    + view.nodes().stream().map(Node::getId).toList()));
   }
 
   /** Sends a change, which is repeated only while it has definitely not been applied. */
@@ -109,12 +105,11 @@ public final class AdminRetries {
     long deadlineNanos = ticker.nanos() + deadline.toNanos();
     return freshViews
         .within(deadline)
-        .thenCompose(
-            view ->
-                inRounds(
-                    addresses(view),
-                    address -> asChange(call.apply(address, remaining(deadlineNanos))),
-                    deadlineNanos))
+        .thenCompose(view ->
+            inRounds(
+                addresses(view),
+                address -> asChange(call.apply(address, remaining(deadlineNanos))),
+                deadlineNanos))
         .thenCompose(
             result -> awaitVisible(result, view -> isVisible.test(view, result), REFRESHES_MAX));
   }
@@ -130,13 +125,12 @@ public final class AdminRetries {
       T result, Predicate<ClusterView> isVisible, int refreshes) {
     return views
         .refresh()
-        .thenCompose(
-            view ->
-                isVisible.test(view) || refreshes <= 1
-                    ? CompletableFuture.completedFuture(result)
-                    : CompletableFuture.completedFuture(result)
-                        .thenComposeAsync(
-                            made -> awaitVisible(made, isVisible, refreshes - 1), delayed))
+        .thenCompose(view ->
+            isVisible.test(view) || refreshes <= 1
+                ? CompletableFuture.completedFuture(result)
+                : CompletableFuture.completedFuture(result)
+                    .thenComposeAsync(
+                        made -> awaitVisible(made, isVisible, refreshes - 1), delayed))
         .exceptionally(failure -> result);
   }
 
@@ -144,12 +138,11 @@ public final class AdminRetries {
   private <T> CompletableFuture<T> inRounds(
       List<String> addresses, Function<String, CompletableFuture<T>> call, long deadlineNanos) {
     return tryEach(addresses, 0, call)
-        .exceptionallyCompose(
-            failure ->
-                AdminCalls.mayTryElsewhere(failure) && hasTimeForARound(deadlineNanos)
-                    ? CompletableFuture.completedFuture(addresses)
-                        .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), delayed)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            AdminCalls.mayTryElsewhere(failure) && hasTimeForARound(deadlineNanos)
+                ? CompletableFuture.completedFuture(addresses)
+                    .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), delayed)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** A round with little time left would time out, and turn a refusal into an unknown outcome. */
@@ -163,11 +156,10 @@ public final class AdminRetries {
     if (next + 1 == addresses.size()) {
       return attempt;
     }
-    return attempt.exceptionallyCompose(
-        failure ->
-            AdminCalls.mayTryElsewhere(failure)
-                ? tryEach(addresses, next + 1, call)
-                : CompletableFuture.failedFuture(failure));
+    return attempt.exceptionallyCompose(failure ->
+        AdminCalls.mayTryElsewhere(failure)
+            ? tryEach(addresses, next + 1, call)
+            : CompletableFuture.failedFuture(failure));
   }
 
   /**

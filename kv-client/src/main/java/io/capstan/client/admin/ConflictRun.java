@@ -68,12 +68,11 @@ public final class ConflictRun<T> {
   private CompletableFuture<Page> fetchPage(Node node, ListConflictsRequest page) {
     return calls
         .conflicts(node.getAddress(), page, deadline)
-        .handle(
-            (answer, failure) ->
-                new Page(
-                    node,
-                    Optional.ofNullable(answer),
-                    Optional.ofNullable(failure).map(GrpcErrors::fromStatus)));
+        .handle((answer, failure) ->
+            new Page(
+                node,
+                Optional.ofNullable(answer),
+                Optional.ofNullable(failure).map(GrpcErrors::fromStatus)));
   }
 
   private CompletableFuture<T> mergePages(ListConflictsRequest request, List<Page> pages) {

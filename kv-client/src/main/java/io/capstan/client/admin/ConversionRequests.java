@@ -93,10 +93,9 @@ public final class ConversionRequests extends ConversionCalls {
               Duration each = Collections.min(List.of(REQUEST_MAX, run.left()));
               return KeyspaceAlterations.repeatable(call.apply(address, each), unknown);
             })
-        .exceptionally(
-            thrown -> {
-              throw finalFailure(doubt, GrpcErrors.fromStatus(thrown), unknown.get());
-            })
+        .exceptionally(thrown -> {
+          throw finalFailure(doubt, GrpcErrors.fromStatus(thrown), unknown.get());
+        })
         .thenCompose(result -> survey.spread(run.left()).thenApply(done -> result));
   }
 

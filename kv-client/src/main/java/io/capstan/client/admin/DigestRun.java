@@ -81,20 +81,19 @@ public final class DigestRun {
     List<CompletableFuture<List<Integer>>> marks =
         view.nodes().stream().map(node -> calls.mark(node.getAddress(), nonce, deadline)).toList();
     return allOrFirstFailure(marks)
-        .thenApply(
-            marked -> {
-              Set<Integer> unmarked = new TreeSet<>();
-              view.shards().stream()
-                  .filter(view.layout()::isServing)
-                  .forEach(shard -> unmarked.add(shard.getId()));
-              marked.forEach(unmarked::removeAll);
-              if (!unmarked.isEmpty()) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "shards %s currently have no leader; try again".formatted(unmarked));
-              }
-              return true;
-            });
+        .thenApply(marked -> {
+          Set<Integer> unmarked = new TreeSet<>();
+          view.shards().stream()
+              .filter(view.layout()::isServing)
+              .forEach(shard -> unmarked.add(shard.getId()));
+          marked.forEach(unmarked::removeAll);
+          if (!unmarked.isEmpty()) {
+            throw CapstanException.of(
+                Failure.UNAVAILABLE,
+                "shards %s currently have no leader; try again".formatted(unmarked));
+          }
+          return true;
+        });
   }
 
   private <T> List<T> byNode(List<DigestStream.Digests> digests, NodeResult<T> result) {

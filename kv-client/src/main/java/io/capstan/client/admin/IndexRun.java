@@ -59,19 +59,17 @@ public final class IndexRun {
 
   public CompletableFuture<Void> drop(String keyspace, String name) {
     return resolve(keyspace)
-        .thenApply(
-            found ->
-                DropIndexRequest.newBuilder()
-                    .setKeyspace(keyspace)
-                    .setKeyspaceIncarnation(found.getIncarnation())
-                    .setName(name)
-                    .setId(IndexDefinitions.require(found, name).getId())
-                    .build())
-        .thenCompose(
-            request ->
-                change(
-                    "index '%s' may or may not have been dropped".formatted(name),
-                    (address, limit) -> survey.calls().dropIndex(address, request, limit)));
+        .thenApply(found ->
+            DropIndexRequest.newBuilder()
+                .setKeyspace(keyspace)
+                .setKeyspaceIncarnation(found.getIncarnation())
+                .setName(name)
+                .setId(IndexDefinitions.require(found, name).getId())
+                .build())
+        .thenCompose(request ->
+            change(
+                "index '%s' may or may not have been dropped".formatted(name),
+                (address, limit) -> survey.calls().dropIndex(address, request, limit)));
   }
 
   /** Creates the missing indexes, and returns all once they are ready or the time is up. */
@@ -103,13 +101,11 @@ public final class IndexRun {
     CompletableFuture<?> created = CompletableFuture.allOf();
     for (IndexDefinition each : missing) {
       created =
-          created.thenCompose(
-              done ->
-                  create(keyspace, each.getName(), each.getFieldsList())
-                      .exceptionally(
-                          thrown -> {
-                            throw notCreated(keyspace, each, GrpcErrors.fromStatus(thrown));
-                          }));
+          created.thenCompose(done ->
+              create(keyspace, each.getName(), each.getFieldsList())
+                  .exceptionally(thrown -> {
+                    throw notCreated(keyspace, each, GrpcErrors.fromStatus(thrown));
+                  }));
     }
     return created;
   }
@@ -128,16 +124,15 @@ public final class IndexRun {
       Predicate<IndexStatus> isSettled,
       Duration pause) {
     return list(keyspace, required)
-        .thenCompose(
-            states ->
-                states.stream().allMatch(isSettled)
-                        || run.left().compareTo(POLL_MAX.multipliedBy(2)) <= 0
-                    ? CompletableFuture.completedFuture(states)
-                    : survey
-                        .timers()
-                        .delay(pause)
-                        .thenCompose(due -> await(keyspace, required, isSettled, longer(pause)))
-                        .exceptionally(thrown -> lastKnown(states, GrpcErrors.fromStatus(thrown))));
+        .thenCompose(states ->
+            states.stream().allMatch(isSettled)
+                    || run.left().compareTo(POLL_MAX.multipliedBy(2)) <= 0
+                ? CompletableFuture.completedFuture(states)
+                : survey
+                    .timers()
+                    .delay(pause)
+                    .thenCompose(due -> await(keyspace, required, isSettled, longer(pause)))
+                    .exceptionally(thrown -> lastKnown(states, GrpcErrors.fromStatus(thrown))));
   }
 
   private static Duration longer(Duration pause) {
@@ -192,12 +187,11 @@ public final class IndexRun {
         .filter(each -> each.getDefinition().getName().equals(index.getName()))
         .filter(each -> each.getDefinition().getFieldsList().equals(index.getFieldsList()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INDEX_UNKNOWN,
-                    "index '%s' of keyspace '%s' was dropped during the call"
-                        .formatted(index.getName(), keyspace.getName())));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INDEX_UNKNOWN,
+                "index '%s' of keyspace '%s' was dropped during the call"
+                    .formatted(index.getName(), keyspace.getName())));
   }
 
   private CompletableFuture<Keyspace> resolve(String name) {
@@ -223,11 +217,10 @@ public final class IndexRun {
             Failure::retryable,
             (found, address) ->
                 KeyspaceAlterations.repeatable(call.apply(address, requestLimit()), unknown))
-        .exceptionally(
-            thrown -> {
-              throw KeyspaceAlterations.finalFailure(
-                  doubt, GrpcErrors.fromStatus(thrown), unknown.get());
-            })
+        .exceptionally(thrown -> {
+          throw KeyspaceAlterations.finalFailure(
+              doubt, GrpcErrors.fromStatus(thrown), unknown.get());
+        })
         .thenCompose(result -> survey.spread(run.left()).thenApply(done -> result));
   }
 

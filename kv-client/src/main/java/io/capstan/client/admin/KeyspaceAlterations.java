@@ -43,11 +43,10 @@ public final class KeyspaceAlterations {
     for (int i = 0; i < required.size(); i++) {
       int index = i;
       result =
-          result.thenCompose(
-              all ->
-                  extend(required.get(index).requiredOf(all.get(index)), all.get(index))
-                      .thenAccept(extended -> all.set(index, extended))
-                      .thenApply(done -> all));
+          result.thenCompose(all ->
+              extend(required.get(index).requiredOf(all.get(index)), all.get(index))
+                  .thenAccept(extended -> all.set(index, extended))
+                  .thenApply(done -> all));
     }
     return result.thenApply(List::copyOf);
   }
@@ -64,13 +63,12 @@ public final class KeyspaceAlterations {
     return AdminRetries.asRead(
             change(attempts, definition.name(), (view, now) -> extension(definition, view, now)))
         .toCompletableFuture()
-        .exceptionally(
-            thrown -> {
-              if (needed) {
-                throw withoutFeed(definition, existing, GrpcErrors.fromStatus(thrown));
-              }
-              return existing;
-            });
+        .exceptionally(thrown -> {
+          if (needed) {
+            throw withoutFeed(definition, existing, GrpcErrors.fromStatus(thrown));
+          }
+          return existing;
+        });
   }
 
   private static Optional<AlterKeyspaceRequest> extension(
@@ -136,13 +134,12 @@ public final class KeyspaceAlterations {
                   .map(request -> send(address, request, attempts.left(), unknown))
                   .orElseGet(() -> CompletableFuture.completedFuture(existing));
             })
-        .exceptionally(
-            thrown -> {
-              throw finalFailure(
-                  "keyspace '%s' may or may not have been altered".formatted(name),
-                  GrpcErrors.fromStatus(thrown),
-                  unknown.get());
-            })
+        .exceptionally(thrown -> {
+          throw finalFailure(
+              "keyspace '%s' may or may not have been altered".formatted(name),
+              GrpcErrors.fromStatus(thrown),
+              unknown.get());
+        })
         .thenCompose(changed -> survey.spread(attempts.left()).thenApply(done -> changed));
   }
 
@@ -155,15 +152,14 @@ public final class KeyspaceAlterations {
 
   /** Notes an unknown outcome, and reports it as UNAVAILABLE so that the change is repeated. */
   static <T> CompletableFuture<T> repeatable(CompletableFuture<T> change, AtomicBoolean unknown) {
-    return change.exceptionally(
-        thrown -> {
-          CapstanException cause = GrpcErrors.fromStatus(thrown);
-          if (cause.failure().definite() && cause.failure() != Failure.DEADLINE_EXCEEDED) {
-            throw cause;
-          }
-          unknown.set(true);
-          throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
-        });
+    return change.exceptionally(thrown -> {
+      CapstanException cause = GrpcErrors.fromStatus(thrown);
+      if (cause.failure().definite() && cause.failure() != Failure.DEADLINE_EXCEEDED) {
+        throw cause;
+      }
+      unknown.set(true);
+      throw CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage());
+    });
   }
 
   static CapstanException missing(String name) {

@@ -34,11 +34,10 @@ public record KeyspaceRequests(
   /** Creates a keyspace, and waits briefly for it to appear in this client's view. */
   public CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
     return requireRegionalQuorumsIf(RegionalQuorums.areIn(request.getOptions()))
-        .thenCompose(
-            supported ->
-                retries.change(
-                    (address, limit) -> calls.createKeyspace(address, request, limit),
-                    KeyspaceRequests::shows));
+        .thenCompose(supported ->
+            retries.change(
+                (address, limit) -> calls.createKeyspace(address, request, limit),
+                KeyspaceRequests::shows));
   }
 
   private static boolean shows(ClusterView view, Keyspace made) {
@@ -49,19 +48,17 @@ public record KeyspaceRequests(
   /** Changes the options that are set in {@code request}. */
   public CompletionStage<Keyspace> alter(AlterKeyspaceRequest request) {
     return requireRegionalQuorumsIf(RegionalQuorums.areIn(request))
-        .thenCompose(
-            supported ->
-                retries.change(
-                    (address, limit) -> calls.alterKeyspace(address, request, limit),
-                    (view, changed) -> view.epoch() >= changed.getFeed().getVersion()))
+        .thenCompose(supported ->
+            retries.change(
+                (address, limit) -> calls.alterKeyspace(address, request, limit),
+                (view, changed) -> view.epoch() >= changed.getFeed().getVersion()))
         .thenApply(changed -> request.getPin() ? EarlierReleases.requirePinned(changed) : changed)
         .thenApply(changed -> EarlierReleases.requireFeed(request, changed))
         // Clients learn of a feed from the nodes that they use, and then stop combining updates.
-        .thenCompose(
-            changed ->
-                request.getFeedRetentionMillis() == 0
-                    ? CompletableFuture.completedFuture(changed)
-                    : survey.spread(deadline).thenApply(done -> changed));
+        .thenCompose(changed ->
+            request.getFeedRetentionMillis() == 0
+                ? CompletableFuture.completedFuture(changed)
+                : survey.spread(deadline).thenApply(done -> changed));
   }
 
   private CompletionStage<Void> requireRegionalQuorumsIf(boolean needed) {

@@ -62,18 +62,16 @@ public final class KeyspaceRun {
   /** Like {@link #ensure(List)}, but accepts other options unless they weaken a guarantee. */
   CompletableFuture<List<Keyspace>> ensureExistence(List<KeyspaceDefinition> required) {
     AlterKeyspaceRequest any = AlterKeyspaceRequest.getDefaultInstance();
-    return ensure(
-        view ->
-            required.stream()
-                .map(each -> view.keyspace(each.name()).map(each::requiredOf).orElse(each))
-                .map(
-                    each ->
-                        view.keyspace(each.name())
-                                .filter(existing -> !KeyspaceComparison.isWeaker(each, existing))
-                                .isPresent()
-                            ? new KeyspaceDefinition(each.permanent(), any)
-                            : each)
-                .toList());
+    return ensure(view ->
+        required.stream()
+            .map(each -> view.keyspace(each.name()).map(each::requiredOf).orElse(each))
+            .map(each ->
+                view.keyspace(each.name())
+                        .filter(existing -> !KeyspaceComparison.isWeaker(each, existing))
+                        .isPresent()
+                    ? new KeyspaceDefinition(each.permanent(), any)
+                    : each)
+            .toList());
   }
 
   private CompletableFuture<List<Keyspace>> ensure(
@@ -110,15 +108,13 @@ public final class KeyspaceRun {
   private static void requireMatches(List<KeyspaceDefinition> required, ClusterView view) {
     String mismatches =
         required.stream()
-            .flatMap(
-                definition ->
-                    view
-                        .keyspace(definition.name())
-                        .filter(
-                            existing ->
-                                KeyspaceComparison.completion(definition, existing).isEmpty())
-                        .flatMap(existing -> KeyspaceComparison.mismatch(definition, existing))
-                        .stream())
+            .flatMap(definition ->
+                view
+                    .keyspace(definition.name())
+                    .filter(
+                        existing -> KeyspaceComparison.completion(definition, existing).isEmpty())
+                    .flatMap(existing -> KeyspaceComparison.mismatch(definition, existing))
+                    .stream())
             .collect(Collectors.joining("\n"));
     if (!mismatches.isEmpty()) {
       throw CapstanException.of(Failure.KEYSPACE_EXISTS, mismatches);
@@ -127,12 +123,10 @@ public final class KeyspaceRun {
 
   private static boolean isComplete(List<KeyspaceDefinition> required, ClusterView view) {
     return required.stream()
-        .allMatch(
-            definition ->
-                view.keyspace(definition.name())
-                    .filter(
-                        existing -> KeyspaceComparison.differences(definition, existing).isEmpty())
-                    .isPresent());
+        .allMatch(definition ->
+            view.keyspace(definition.name())
+                .filter(existing -> KeyspaceComparison.differences(definition, existing).isEmpty())
+                .isPresent());
   }
 
   /** Sends the steps of a creation that the view does not show yet. */
@@ -143,12 +137,10 @@ public final class KeyspaceRun {
     return existing
         .map(CompletableFuture::completedFuture)
         .orElseGet(() -> calls.createKeyspace(address, definition.creation(), limit))
-        .thenCompose(
-            keyspace ->
-                KeyspaceComparison.completion(definition, keyspace)
-                    .map(
-                        rest -> calls.alterKeyspace(address, rest, limit).thenAccept(altered -> {}))
-                    .orElseGet(CompletableFuture::allOf))
+        .thenCompose(keyspace ->
+            KeyspaceComparison.completion(definition, keyspace)
+                .map(rest -> calls.alterKeyspace(address, rest, limit).thenAccept(altered -> {}))
+                .orElseGet(CompletableFuture::allOf))
         .exceptionallyCompose(
             thrown -> refused(definition, existing, GrpcErrors.fromStatus(thrown)));
   }
@@ -200,17 +192,14 @@ public final class KeyspaceRun {
                 .keyspace(name)
                 .map(keyspace -> drop(keyspace, found.newest().epoch(), address))
                 // Only the leader can confirm that the keyspace is absent.
-                .orElseGet(
-                    () ->
-                        AdminRetries.asRead(calls.latestCluster(address, left()))
-                            .toCompletableFuture()
-                            .thenCompose(
-                                latest ->
-                                    new ClusterView(latest)
-                                        .keyspace(name)
-                                        .map(keyspace -> drop(keyspace, latest.getEpoch(), address))
-                                        .orElseGet(
-                                            () -> CompletableFuture.completedFuture(false)))));
+                .orElseGet(() ->
+                    AdminRetries.asRead(calls.latestCluster(address, left()))
+                        .toCompletableFuture()
+                        .thenCompose(latest ->
+                            new ClusterView(latest)
+                                .keyspace(name)
+                                .map(keyspace -> drop(keyspace, latest.getEpoch(), address))
+                                .orElseGet(() -> CompletableFuture.completedFuture(false)))));
   }
 
   private CompletableFuture<Boolean> drop(Keyspace keyspace, long epoch, String address) {
@@ -230,16 +219,15 @@ public final class KeyspaceRun {
       throw cause;
     }
     return awaitAbsence(keyspace, epoch)
-        .thenApply(
-            seen -> {
-              if (!seen) {
-                throw CapstanException.of(
-                    Failure.OUTCOME_UNKNOWN,
-                    "keyspace '%s' may still be dropped: %s"
-                        .formatted(keyspace.getName(), cause.error().getMessage()));
-              }
-              return true;
-            });
+        .thenApply(seen -> {
+          if (!seen) {
+            throw CapstanException.of(
+                Failure.OUTCOME_UNKNOWN,
+                "keyspace '%s' may still be dropped: %s"
+                    .formatted(keyspace.getName(), cause.error().getMessage()));
+          }
+          return true;
+        });
   }
 
   /**
@@ -255,11 +243,10 @@ public final class KeyspaceRun {
                     .noneMatch(each -> each.getIncarnation() == dropped.getIncarnation());
     return survey
         .take(left())
-        .thenCompose(
-            found ->
-                lacksIt.test(found.newest())
-                    ? survey.propagate(found, lacksIt, left()).thenApply(done -> true)
-                    : CompletableFuture.completedFuture(false))
+        .thenCompose(found ->
+            lacksIt.test(found.newest())
+                ? survey.propagate(found, lacksIt, left()).thenApply(done -> true)
+                : CompletableFuture.completedFuture(false))
         .exceptionally(failure -> false);
   }
 
@@ -272,16 +259,15 @@ public final class KeyspaceRun {
         .take(left())
         .thenCompose(
             found -> step.apply(found, found.addresses().get(number % found.responses().size())))
-        .exceptionallyCompose(
-            thrown -> {
-              CapstanException cause = GrpcErrors.fromStatus(thrown);
-              return isTransient.test(cause.failure()) && left().compareTo(ATTEMPT_MIN) > 0
-                  ? survey
-                      .timers()
-                      .delay(RETRY_DELAY)
-                      .thenCompose(due -> attempt(number + 1, isTransient, step))
-                  : CompletableFuture.failedFuture(cause);
-            });
+        .exceptionallyCompose(thrown -> {
+          CapstanException cause = GrpcErrors.fromStatus(thrown);
+          return isTransient.test(cause.failure()) && left().compareTo(ATTEMPT_MIN) > 0
+              ? survey
+                  .timers()
+                  .delay(RETRY_DELAY)
+                  .thenCompose(due -> attempt(number + 1, isTransient, step))
+              : CompletableFuture.failedFuture(cause);
+        });
   }
 
   /** Returns the time left, but enough for a started attempt to finish. */

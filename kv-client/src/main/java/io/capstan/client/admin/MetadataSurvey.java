@@ -63,25 +63,21 @@ public record MetadataSurvey(
     return settled(
             known.nodes().stream()
                 .map(Node::getAddress)
-                .map(
-                    address ->
-                        calls
-                            .cluster(address, limit)
-                            .thenAccept(view -> responses.put(address, new ClusterView(view)))))
-        .thenApply(
-            done -> {
-              responses.values().removeIf(view -> !isSameCluster(known, view));
-              if (responses.isEmpty()) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "no member responded at "
-                        + known.nodes().stream().map(Node::getAddress).toList());
-              }
-              return new Result(
-                  responses.values().stream()
-                      .reduce(known, (a, b) -> a.epoch() >= b.epoch() ? a : b),
-                  responses);
-            });
+                .map(address ->
+                    calls
+                        .cluster(address, limit)
+                        .thenAccept(view -> responses.put(address, new ClusterView(view)))))
+        .thenApply(done -> {
+          responses.values().removeIf(view -> !isSameCluster(known, view));
+          if (responses.isEmpty()) {
+            throw CapstanException.of(
+                Failure.UNAVAILABLE,
+                "no member responded at " + known.nodes().stream().map(Node::getAddress).toList());
+          }
+          return new Result(
+              responses.values().stream().reduce(known, (a, b) -> a.epoch() >= b.epoch() ? a : b),
+              responses);
+        });
   }
 
   private static boolean isSameCluster(ClusterView one, ClusterView other) {
@@ -115,13 +111,12 @@ public record MetadataSurvey(
             result.responses().entrySet().stream()
                 .filter(response -> !isCurrent.test(response.getValue()))
                 .map(lagging -> poll(() -> catchUp(lagging.getKey(), wait), isCurrent, wait)))
-        .thenCompose(
-            done -> {
-              ClusterView own = views.current();
-              return own != null && isCurrent.test(own)
-                  ? CompletableFuture.allOf()
-                  : settled(Stream.of(poll(() -> refresh(result), isCurrent, wait)));
-            });
+        .thenCompose(done -> {
+          ClusterView own = views.current();
+          return own != null && isCurrent.test(own)
+              ? CompletableFuture.allOf()
+              : settled(Stream.of(poll(() -> refresh(result), isCurrent, wait)));
+        });
   }
 
   /** Waits briefly until all who respond know every acknowledged change. Never fails. */
@@ -157,13 +152,12 @@ public record MetadataSurvey(
       long endNanos) {
     return fetch
         .get()
-        .thenCompose(
-            view ->
-                isCurrent.test(view) || ticker.nanos() - endNanos >= 0
-                    ? CompletableFuture.allOf()
-                    : timers
-                        .delay(POLL_INTERVAL)
-                        .thenCompose(due -> pollUntil(fetch, isCurrent, endNanos)));
+        .thenCompose(view ->
+            isCurrent.test(view) || ticker.nanos() - endNanos >= 0
+                ? CompletableFuture.allOf()
+                : timers
+                    .delay(POLL_INTERVAL)
+                    .thenCompose(due -> pollUntil(fetch, isCurrent, endNanos)));
   }
 
   /** Returns a future that succeeds once all the given ones have succeeded or failed. */

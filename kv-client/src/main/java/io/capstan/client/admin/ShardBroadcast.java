@@ -26,22 +26,20 @@ public record ShardBroadcast(AdminCalls calls, AdminRetries retries, ClusterView
   /** Sends the call to one node after another until the leader of every shard has applied it. */
   public CompletionStage<Void> send(ShardCall call) {
     Set<Integer> done = new ConcurrentSkipListSet<>();
-    return retries.idempotent(
-        (address, limit) ->
-            views
-                .refresh()
-                .thenCompose(view -> call.send(address, shardsOtherThan(done, view), limit))
-                .thenAccept(adjusted -> done.addAll(adjusted.getShardsList()))
-                // A split or merge may have added or removed shards meanwhile.
-                .thenCompose(sent -> calls.latestCluster(address, limit))
-                .thenApply(latest -> shardsOtherThan(done, new ClusterView(latest)))
-                .thenAccept(
-                    left -> {
-                      if (!left.isEmpty()) {
-                        throw CapstanException.of(
-                            Failure.UNAVAILABLE, "no leader was found for shards " + left);
-                      }
-                    }));
+    return retries.idempotent((address, limit) ->
+        views
+            .refresh()
+            .thenCompose(view -> call.send(address, shardsOtherThan(done, view), limit))
+            .thenAccept(adjusted -> done.addAll(adjusted.getShardsList()))
+            // A split or merge may have added or removed shards meanwhile.
+            .thenCompose(sent -> calls.latestCluster(address, limit))
+            .thenApply(latest -> shardsOtherThan(done, new ClusterView(latest)))
+            .thenAccept(left -> {
+              if (!left.isEmpty()) {
+                throw CapstanException.of(
+                    Failure.UNAVAILABLE, "no leader was found for shards " + left);
+              }
+            }));
   }
 
   private static List<Integer> shardsOtherThan(Set<Integer> done, ClusterView view) {

@@ -71,10 +71,9 @@ public final class ConsumerFeed {
     long cluster = await(client.cluster()).incarnation();
     int incarnation =
         await(keyspace.described())
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + id.keyspace() + "'"))
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + id.keyspace() + "'"))
             .getIncarnation();
     Feed feed = keyspace.feed().boundTo(incarnation);
     FeedBookmark first = await(start == StartPosition.OLDEST ? feed.oldest(keys) : feed.now(keys));

@@ -103,23 +103,21 @@ public final class ConsumerStore {
   public void create(ConsumerId id, KeyRange keys, StartPosition start) {
     if (record(id).isEmpty()) {
       ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
-      client.transact(
-          tx -> {
-            if (tx.get(keyspace(), id.recordKey()).isEmpty()) {
-              replace(tx, id, record);
-            }
-          });
+      client.transact(tx -> {
+        if (tx.get(keyspace(), id.recordKey()).isEmpty()) {
+          replace(tx, id, record);
+        }
+      });
     }
   }
 
   /** Creates or repositions a consumer. Its instances lose their slices, and claim them again. */
   public void reset(ConsumerId id, KeyRange keys, StartPosition start) {
     ConsumerRecord record = ConsumerFeed.newRecord(client, id, keys, start);
-    client.transact(
-        tx -> {
-          replace(tx, id, start == StartPosition.NOW ? withoutRewind(tx, id, record) : record);
-          deletePrefix(tx, EffectKeyspaces.key(id, ""));
-        });
+    client.transact(tx -> {
+      replace(tx, id, start == StartPosition.NOW ? withoutRewind(tx, id, record) : record);
+      deletePrefix(tx, EffectKeyspaces.key(id, ""));
+    });
     rows.deleteRange(ScanRange.prefix(Backlog.prefix(id)));
   }
 
@@ -137,14 +135,13 @@ public final class ConsumerStore {
   /** Deletes a consumer, and returns false if it did not exist. Heartbeats are left to expire. */
   public boolean delete(ConsumerId id) {
     boolean deleted =
-        client.transactAndGet(
-            tx -> {
-              boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
-              deleteProgress(tx, id);
-              deletePrefix(tx, EffectKeyspaces.key(id, ""));
-              tx.delete(keyspace(), id.recordKey());
-              return existed;
-            });
+        client.transactAndGet(tx -> {
+          boolean existed = tx.get(keyspace(), id.recordKey()).isPresent();
+          deleteProgress(tx, id);
+          deletePrefix(tx, EffectKeyspaces.key(id, ""));
+          tx.delete(keyspace(), id.recordKey());
+          return existed;
+        });
     rows.deleteRange(ScanRange.prefix(Backlog.prefix(id)));
     return deleted;
   }
@@ -162,14 +159,12 @@ public final class ConsumerStore {
     ConsumerId id = seen.id();
     long backlog = seen.record().getBacklog().getId();
     rows.deleteRange(ScanRange.prefix(Backlog.prefix(id, backlog)));
-    client.transact(
-        tx ->
-            tx.get(keyspace(), id.recordKey())
-                .map(stored -> ConsumerState.decodeRecord(id, stored))
-                .filter(record -> record.getBacklog().getId() == backlog)
-                .ifPresent(
-                    record ->
-                        write(tx, id.recordKey(), Backlog.withoutBacklog(record).toByteArray())));
+    client.transact(tx ->
+        tx.get(keyspace(), id.recordKey())
+            .map(stored -> ConsumerState.decodeRecord(id, stored))
+            .filter(record -> record.getBacklog().getId() == backlog)
+            .ifPresent(
+                record -> write(tx, id.recordKey(), Backlog.withoutBacklog(record).toByteArray())));
   }
 
   /** Records that a consumer's transactions write a keyspace. */
@@ -214,33 +209,29 @@ public final class ConsumerStore {
    */
   public Optional<Assignment> rebalance(ConsumerState seen, String instance, KeyRange keys) {
     ConsumerId id = seen.id();
-    return client.transactAndGet(
-        tx -> {
-          List<String> evicted =
-              seen.expired().stream()
-                  .limit(ConsumerState.EVICTIONS_MAX)
-                  .filter(
-                      other ->
-                          !other.equals(instance)
-                              && tx.get(keyspace(), id.heartbeatKey(other)).isEmpty())
-                  .toList();
-          return assign(
-              tx,
-              id,
-              instance,
-              record -> record.getKeys().equals(keys) ? seen.target(instance) : SliceRanges.NONE,
-              evicted);
-        });
+    return client.transactAndGet(tx -> {
+      List<String> evicted =
+          seen.expired().stream()
+              .limit(ConsumerState.EVICTIONS_MAX)
+              .filter(other ->
+                  !other.equals(instance) && tx.get(keyspace(), id.heartbeatKey(other)).isEmpty())
+              .toList();
+      return assign(
+          tx,
+          id,
+          instance,
+          record -> record.getKeys().equals(keys) ? seen.target(instance) : SliceRanges.NONE,
+          evicted);
+    });
   }
 
   /** Releases an instance's slices, and removes its heartbeat. */
   public void leave(ConsumerId id, String instance) {
-    client.transact(
-        tx -> {
-          var unused = assign(tx, id, instance, record -> SliceRanges.NONE, List.of());
-          tx.delete(keyspace(), id.heartbeatKey(instance));
-          tx.delete(keyspace(), id.errorKey(instance));
-        });
+    client.transact(tx -> {
+      var unused = assign(tx, id, instance, record -> SliceRanges.NONE, List.of());
+      tx.delete(keyspace(), id.heartbeatKey(instance));
+      tx.delete(keyspace(), id.errorKey(instance));
+    });
   }
 
   private Optional<Assignment> assign(
@@ -276,9 +267,8 @@ public final class ConsumerStore {
   private FeedBookmark withShare(
       TransactionContext tx, ConsumerId id, String instance, FeedBookmark others) {
     return tx.get(keyspace(), id.shareKey(instance))
-        .map(
-            value ->
-                FeedBookmarks.update(others, ConsumerState.parse(id, FeedBookmark.parser(), value)))
+        .map(value ->
+            FeedBookmarks.update(others, ConsumerState.parse(id, FeedBookmark.parser(), value)))
         .orElse(others);
   }
 

@@ -51,22 +51,20 @@ public final class FailureStore {
   public Optional<FailedChange> record(
       String instance, Assignment stored, FailedChange failed, boolean counts) {
     byte[] key = id.failureKey(failed.slice());
-    return client.transactAndGet(
-        tx -> {
-          if (!hasShare(tx, instance, stored.share())) {
-            return Optional.empty();
-          }
-          int earlier =
-              tx.get(keyspace, key)
-                  .flatMap(FailedChange::decode)
-                  .filter(
-                      same -> same.belongsTo(stored.definition()) && same.id().equals(failed.id()))
-                  .map(FailedChange::attempts)
-                  .orElse(0);
-          FailedChange counted = failed.withAttempts(earlier + (counts ? 1 : 0));
-          tx.put(keyspace, key, counted.stored().toByteArray());
-          return Optional.of(counted);
-        });
+    return client.transactAndGet(tx -> {
+      if (!hasShare(tx, instance, stored.share())) {
+        return Optional.empty();
+      }
+      int earlier =
+          tx.get(keyspace, key)
+              .flatMap(FailedChange::decode)
+              .filter(same -> same.belongsTo(stored.definition()) && same.id().equals(failed.id()))
+              .map(FailedChange::attempts)
+              .orElse(0);
+      FailedChange counted = failed.withAttempts(earlier + (counts ? 1 : 0));
+      tx.put(keyspace, key, counted.stored().toByteArray());
+      return Optional.of(counted);
+    });
   }
 
   /**
@@ -74,16 +72,15 @@ public final class FailureStore {
    * stored bookmark is not {@code from}.
    */
   public boolean setAside(String instance, FeedBookmark from, FeedBookmark to, DeadLetter letter) {
-    return client.transactAndGet(
-        tx -> {
-          if (!hasShare(tx, instance, from)) {
-            return false;
-          }
-          letter.write(tx);
-          tx.put(keyspace, id.shareKey(instance), to.toByteArray());
-          tx.delete(keyspace, id.failureKey(letter.failed().slice()));
-          return true;
-        });
+    return client.transactAndGet(tx -> {
+      if (!hasShare(tx, instance, from)) {
+        return false;
+      }
+      letter.write(tx);
+      tx.put(keyspace, id.shareKey(instance), to.toByteArray());
+      tx.delete(keyspace, id.failureKey(letter.failed().slice()));
+      return true;
+    });
   }
 
   private boolean hasShare(TransactionContext tx, String instance, FeedBookmark share) {

@@ -75,13 +75,12 @@ public final class Rebinding {
   private void deleteObsoleteRows() {
     ConsumerId id = state.id();
     rows.scan(ScanRange.prefix(id.recordKey()).keysOnly(true))
-        .forEachRemaining(
-            row -> {
-              if (!Arrays.equals(row.key(), id.recordKey())
-                  && EffectKeyspaces.nameIn(id, row.key()).isEmpty()) {
-                rows.delete(row.key());
-              }
-            });
+        .forEachRemaining(row -> {
+          if (!Arrays.equals(row.key(), id.recordKey())
+              && EffectKeyspaces.nameIn(id, row.key()).isEmpty()) {
+            rows.delete(row.key());
+          }
+        });
     rows.deleteRange(ScanRange.prefix(Backlog.prefix(id)));
   }
 

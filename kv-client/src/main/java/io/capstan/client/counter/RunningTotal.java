@@ -48,20 +48,19 @@ final class RunningTotal {
       CounterRow counter, long sum, CounterBatch batch, long nowMillis, Duration lease) {
     CrdtUpdate.Contribute update = total.next(sum, nowMillis, lease);
     return send(counter, update)
-        .whenComplete(
-            (settled, thrown) -> {
-              Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
-              OptionalLong timedOut = batch.stopTimeouts();
-              if (failure == null || !failure.definite()) {
-                total.sent(update, lease, failure == null, failure == null && settled);
-              } else if (timedOut.isPresent()) {
-                // The next write includes every addition whose caller got an unknown outcome.
-                total.sent(
-                    update.toBuilder().setTotal(timedOut.getAsLong()).build(), lease, false, false);
-              } else {
-                total.refused(failure);
-              }
-            });
+        .whenComplete((settled, thrown) -> {
+          Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
+          OptionalLong timedOut = batch.stopTimeouts();
+          if (failure == null || !failure.definite()) {
+            total.sent(update, lease, failure == null, failure == null && settled);
+          } else if (timedOut.isPresent()) {
+            // The next write includes every addition whose caller got an unknown outcome.
+            total.sent(
+                update.toBuilder().setTotal(timedOut.getAsLong()).build(), lease, false, false);
+          } else {
+            total.refused(failure);
+          }
+        });
   }
 
   /** Returns whether a majority of the replicas has stored the renewed lease. */

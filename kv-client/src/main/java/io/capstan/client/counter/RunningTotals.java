@@ -101,11 +101,10 @@ public final class RunningTotals {
             .filter(each -> each.user != null && each.user.writesLike(counter))
             .findFirst()
             .or(() -> all.stream().filter(each -> each.isFree(now)).findFirst())
-            .orElseGet(
-                () -> {
-                  all.add(new Lane());
-                  return all.get(all.size() - 1);
-                });
+            .orElseGet(() -> {
+              all.add(new Lane());
+              return all.get(all.size() - 1);
+            });
     lane.user = counter;
     return lane;
   }
@@ -145,11 +144,10 @@ public final class RunningTotals {
         .counter()
         .view()
         .thenCompose(view -> write(total, additions, view))
-        .exceptionally(
-            failure -> {
-              additions.forEach(addition -> addition.complete(failure));
-              return null;
-            });
+        .exceptionally(failure -> {
+          additions.forEach(addition -> addition.complete(failure));
+          return null;
+        });
   }
 
   private CompletionStage<Void> write(
@@ -189,16 +187,15 @@ public final class RunningTotals {
       sweeper.soon();
     }
     return written
-        .handle(
-            (done, failure) -> {
-              sharedWrites.remove(batch);
-              if (failure != null
-                  && CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE) {
-                return startOver(total, additions, incarnation, failure);
-              }
-              batch.complete(failure);
-              return DONE;
-            })
+        .handle((done, failure) -> {
+          sharedWrites.remove(batch);
+          if (failure != null
+              && CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE) {
+            return startOver(total, additions, incarnation, failure);
+          }
+          batch.complete(failure);
+          return DONE;
+        })
         .thenCompose(Function.identity());
   }
 
@@ -209,11 +206,10 @@ public final class RunningTotals {
     List<Addition> pending = additions.stream().filter(each -> !each.promise().isDone()).toList();
     return counter
         .view()
-        .thenCompose(
-            view ->
-                pending.isEmpty() || incarnation(counter, view) == dropped
-                    ? CompletableFuture.failedFuture(refusal)
-                    : write(total, pending, view));
+        .thenCompose(view ->
+            pending.isEmpty() || incarnation(counter, view) == dropped
+                ? CompletableFuture.failedFuture(refusal)
+                : write(total, pending, view));
   }
 
   private static int incarnation(CounterRow counter, ClusterView view) {

@@ -98,14 +98,13 @@ public final class Markup {
   public static String visible(String text) {
     StringBuilder shown = new StringBuilder(text.length());
     text.codePoints()
-        .forEach(
-            one -> {
-              if (harmless(one)) {
-                shown.appendCodePoint(one);
-              } else {
-                shown.append(String.format(Locale.ROOT, "\\u%04x", one));
-              }
-            });
+        .forEach(one -> {
+          if (harmless(one)) {
+            shown.appendCodePoint(one);
+          } else {
+            shown.append(String.format(Locale.ROOT, "\\u%04x", one));
+          }
+        });
     return shown.toString();
   }
 

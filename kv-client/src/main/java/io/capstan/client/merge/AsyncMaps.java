@@ -39,26 +39,24 @@ public final class AsyncMaps {
   public CompletionStage<Answer<Map<ByteString, Value>>> get(byte[] key) {
     return new Entries(rows, key, kind)
         .read()
-        .thenApply(
-            read -> {
-              Map<ByteString, Value> fields =
-                  new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-              for (Parts.Part part : read.value()) {
-                // parts are sorted newest first
-                fields.putIfAbsent(part.key().name(), part.value());
-              }
-              return new Answer<>(fields, read.receipts());
-            });
+        .thenApply(read -> {
+          Map<ByteString, Value> fields =
+              new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+          for (Parts.Part part : read.value()) {
+            // parts are sorted newest first
+            fields.putIfAbsent(part.key().name(), part.value());
+          }
+          return new Answer<>(fields, read.receipts());
+        });
   }
 
   /** Returns the value of one field, or empty if it does not exist. */
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key, byte[] field) {
     return new Entries(rows, key, kind)
         .read(ByteString.copyFrom(field))
-        .thenApply(
-            read ->
-                new Answer<>(
-                    read.value().stream().map(Parts.Part::value).findFirst(), read.receipts()));
+        .thenApply(read ->
+            new Answer<>(
+                read.value().stream().map(Parts.Part::value).findFirst(), read.receipts()));
   }
 
   /**
@@ -82,10 +80,7 @@ public final class AsyncMaps {
     Entries entries = new Entries(rows, key, kind);
     return entries
         .read(ByteString.copyFrom(field))
-        .thenCompose(
-            read ->
-                entries
-                    .remove(Parts.keys(read.value()))
-                    .thenApply(removed -> !read.value().isEmpty()));
+        .thenCompose(read ->
+            entries.remove(Parts.keys(read.value())).thenApply(removed -> !read.value().isEmpty()));
   }
 }

@@ -28,12 +28,11 @@ public final class AsyncSiblings {
   public CompletionStage<Siblings> get(byte[] key) {
     return entries(key)
         .read()
-        .thenApply(
-            read ->
-                new Siblings(
-                    read.value().stream().map(Parts.Part::value).toList(),
-                    new Seen(read.value().stream().map(part -> part.key().id()).toList()),
-                    read.receipts()));
+        .thenApply(read ->
+            new Siblings(
+                read.value().stream().map(Parts.Part::value).toList(),
+                new Seen(read.value().stream().map(part -> part.key().id()).toList()),
+                read.receipts()));
   }
 
   /**

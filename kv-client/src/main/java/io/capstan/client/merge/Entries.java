@@ -34,11 +34,10 @@ record Entries(AsyncKeyspace rows, CrdtKey key) {
       Function<CrdtRow, CompletionStage<T>> atomic, Function<Parts, CompletionStage<T>> inParts) {
     CrdtRow crdt = rows.crdt(key);
     return crdt.isSupported()
-        .thenCompose(
-            supported -> {
-              Limits.checkKey(key.key().size());
-              return supported ? atomic.apply(crdt) : inParts.apply(new Parts(rows));
-            });
+        .thenCompose(supported -> {
+          Limits.checkKey(key.key().size());
+          return supported ? atomic.apply(crdt) : inParts.apply(new Parts(rows));
+        });
   }
 
   /** Reads all entries, newest first. */
@@ -56,16 +55,13 @@ record Entries(AsyncKeyspace rows, CrdtKey key) {
     return either(
         crdt ->
             crdt.read(read)
-                .thenCompose(
-                    answer ->
-                        answer.value().getTooLarge()
-                            ? new Parts(rows).read(key.key(), prefix)
-                            : CompletableFuture.completedFuture(
-                                new Answer<>(
-                                    answer.value().getEntriesList().stream()
-                                        .map(this::part)
-                                        .toList(),
-                                    answer.receipts()))),
+                .thenCompose(answer ->
+                    answer.value().getTooLarge()
+                        ? new Parts(rows).read(key.key(), prefix)
+                        : CompletableFuture.completedFuture(
+                            new Answer<>(
+                                answer.value().getEntriesList().stream().map(this::part).toList(),
+                                answer.receipts()))),
         parts -> parts.read(key.key(), prefix));
   }
 

@@ -54,23 +54,20 @@ record Parts(AsyncKeyspace rows) {
       Scanner scanner, List<Part> parts, List<Receipt> receipts) {
     return scanner
         .nextPage()
-        .thenCompose(
-            page -> {
-              for (Row row : page.rows()) {
-                PartKey.parse(ByteString.copyFrom(row.key()))
-                    .ifPresent(
-                        key ->
-                            parts.add(
-                                new Part(
-                                    key, new Value(row.value(), row.version(), row.expiresAt()))));
-              }
-              receipts.addAll(page.receipts());
-              if (!page.last()) {
-                return readPages(scanner, parts, receipts);
-              }
-              parts.sort(Comparator.comparing(Part::version, Parts::latestFirst));
-              return CompletableFuture.completedFuture(new Answer<>(parts, receipts));
-            });
+        .thenCompose(page -> {
+          for (Row row : page.rows()) {
+            PartKey.parse(ByteString.copyFrom(row.key()))
+                .ifPresent(key ->
+                    parts.add(
+                        new Part(key, new Value(row.value(), row.version(), row.expiresAt()))));
+          }
+          receipts.addAll(page.receipts());
+          if (!page.last()) {
+            return readPages(scanner, parts, receipts);
+          }
+          parts.sort(Comparator.comparing(Part::version, Parts::latestFirst));
+          return CompletableFuture.completedFuture(new Answer<>(parts, receipts));
+        });
   }
 
   private static int latestFirst(Version a, Version b) {
@@ -137,19 +134,17 @@ record Parts(AsyncKeyspace rows) {
   private CompletionStage<List<PartKey>> delete(List<PartKey> parts) {
     List<CompletableFuture<Boolean>> superseded =
         parts.stream()
-            .map(
-                part ->
-                    rows.delete(part.row().toByteArray())
-                        .thenApply(done -> done.value().superseded())
-                        .toCompletableFuture())
+            .map(part ->
+                rows.delete(part.row().toByteArray())
+                    .thenApply(done -> done.value().superseded())
+                    .toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(superseded.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done ->
-                IntStream.range(0, parts.size())
-                    .filter(i -> superseded.get(i).join())
-                    .mapToObj(parts::get)
-                    .toList());
+        .thenApply(done ->
+            IntStream.range(0, parts.size())
+                .filter(i -> superseded.get(i).join())
+                .mapToObj(parts::get)
+                .toList());
   }
 
   /** Retries the deletes after a read, which advances this client's clock past the survivors. */

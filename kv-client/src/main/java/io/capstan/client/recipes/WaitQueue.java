@@ -104,17 +104,15 @@ public final class WaitQueue {
   public CompletionStage<Members> members() {
     return history
         .range(Range.newBuilder().setKeys(KeyRanges.prefix(prefix)).build())
-        .thenCompose(
-            first ->
-                history
-                    .allRows(first.getRange())
-                    .thenApply(
-                        rows ->
-                            new Members(
-                                rows.stream()
-                                    .sorted(Comparator.comparingLong(RowRevision::getCreated))
-                                    .toList(),
-                                first.getRevision())));
+        .thenCompose(first ->
+            history
+                .allRows(first.getRange())
+                .thenApply(rows ->
+                    new Members(
+                        rows.stream()
+                            .sorted(Comparator.comparingLong(RowRevision::getCreated))
+                            .toList(),
+                        first.getRevision())));
   }
 
   /**

@@ -311,13 +311,12 @@ final class CallRoute {
     Node servedBy = node;
     if (request.isWrite() && servedBy != null) {
       strongShard()
-          .ifPresent(
-              shard -> {
-                if (target != null && target.number() == shard) {
-                  context.leaders.answered(shard, servedBy.getId());
-                }
-                context.envelope.wrote(request, shard);
-              });
+          .ifPresent(shard -> {
+            if (target != null && target.number() == shard) {
+              context.leaders.answered(shard, servedBy.getId());
+            }
+            context.envelope.wrote(request, shard);
+          });
     } else if (servedBy != null && needsLeader()) {
       strongShard().ifPresent(shard -> context.leaders.learn(shard, servedBy.getId()));
     }

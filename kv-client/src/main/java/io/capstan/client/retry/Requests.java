@@ -149,12 +149,10 @@ public final class Requests implements AutoCloseable {
       Predicate<ClusterView> suitable, long deadlineNanos) {
     long end = endAfter(deadlineNanos);
     return view(deadlineNanos)
-        .thenCompose(
-            view ->
-                suitable.test(view)
-                    ? CompletableFuture.completedFuture(view)
-                    : completeAt(
-                        end, context.views.refresh().exceptionally(failure -> view), view));
+        .thenCompose(view ->
+            suitable.test(view)
+                ? CompletableFuture.completedFuture(view)
+                : completeAt(end, context.views.refresh().exceptionally(failure -> view), view));
   }
 
   /**
@@ -169,14 +167,12 @@ public final class Requests implements AutoCloseable {
     long end = endAfter(deadlineNanos);
     Map<Integer, String> errors = new ConcurrentHashMap<>();
     return view(deadlineNanos)
-        .thenCompose(
-            view ->
-                completeAt(end, openSessions(view, end, errors), false)
-                    .thenApply(
-                        opened -> {
-                          requireOpened(opened, deadlineNanos, errors);
-                          return view;
-                        }));
+        .thenCompose(view ->
+            completeAt(end, openSessions(view, end, errors), false)
+                .thenApply(opened -> {
+                  requireOpened(opened, deadlineNanos, errors);
+                  return view;
+                }));
   }
 
   private CompletableFuture<Boolean> openSessions(
@@ -229,18 +225,17 @@ public final class Requests implements AutoCloseable {
             opened.completeExceptionally(cause);
           }
         });
-    return opened.exceptionallyCompose(
-        failure -> {
-          if (viewNow().layout().find(shard) == null) {
-            return CompletableFuture.allOf(); // a merge has removed the shard
-          }
-          CapstanException cause = GrpcErrors.fromStatus(failure);
-          errors.put(shard, "shard " + shard + ": " + cause.error().getMessage());
-          boolean again = cause.failure().retryable() || !cause.failure().definite();
-          return again && !context.isClosed() && leftUntil(endNanos) > 1
-              ? session(shard, endNanos, errors)
-              : CompletableFuture.failedFuture(cause);
-        });
+    return opened.exceptionallyCompose(failure -> {
+      if (viewNow().layout().find(shard) == null) {
+        return CompletableFuture.allOf(); // a merge has removed the shard
+      }
+      CapstanException cause = GrpcErrors.fromStatus(failure);
+      errors.put(shard, "shard " + shard + ": " + cause.error().getMessage());
+      boolean again = cause.failure().retryable() || !cause.failure().definite();
+      return again && !context.isClosed() && leftUntil(endNanos) > 1
+          ? session(shard, endNanos, errors)
+          : CompletableFuture.failedFuture(cause);
+    });
   }
 
   /** Returns the ticker time {@code nanos} from now, to pass to {@link #leftUntil}. */

@@ -72,10 +72,9 @@ public final class ClusterView {
     }
     lowest
         .values()
-        .forEach(
-            set ->
-                nodesByReplicaSet.put(
-                    set, nodesNamed(response.getSliceReplicas(set).getReplicasList())));
+        .forEach(set ->
+            nodesByReplicaSet.put(
+                set, nodesNamed(response.getSliceReplicas(set).getReplicasList())));
     layout
         .shards()
         .forEach(shard -> nodesByShard.put(shard.getId(), nodesNamed(shard.getReplicasList())));

@@ -84,11 +84,10 @@ public final class ClusterViews {
     boolean isDistant =
         !locality.region().isEmpty()
             && members()
-                .anyMatch(
-                    node ->
-                        node.getAddress().equals(last)
-                            && !node.getRegion().isEmpty()
-                            && !locality.isLocal(node));
+                .anyMatch(node ->
+                    node.getAddress().equals(last)
+                        && !node.getRegion().isEmpty()
+                        && !locality.isLocal(node));
     return refresh(isDistant ? null : last);
   }
 
@@ -145,19 +144,17 @@ public final class ClusterViews {
           seed,
           CompletableFuture.completedFuture(seed)
               .thenCompose(fetch)
-              .thenApply(
-                  response -> {
-                    fastest.complete(seed);
-                    return response;
-                  }));
+              .thenApply(response -> {
+                fastest.complete(seed);
+                return response;
+              }));
     }
     Futures.onCompletion(
         CompletableFuture.allOf(responses.values().toArray(CompletableFuture<?>[]::new)),
         (all, failure) -> fastest.complete(seeds.get(0)));
-    return fastest.thenCompose(
-        seed ->
-            fetchFrom(
-                candidates(seed), List.of(), each -> Objects.requireNonNull(responses.get(each))));
+    return fastest.thenCompose(seed ->
+        fetchFrom(
+            candidates(seed), List.of(), each -> Objects.requireNonNull(responses.get(each))));
   }
 
   /** Tries the addresses in order, after those that have already failed with {@code errors}. */
@@ -173,14 +170,13 @@ public final class ClusterViews {
     return CompletableFuture.completedFuture(address)
         .thenCompose(source)
         .thenApply(response -> install(address, new ClusterView(response)))
-        .exceptionallyCompose(
-            failure -> {
-              CapstanException error = GrpcErrors.fromStatus(failure);
-              return FINAL.contains(error.failure())
-                  ? CompletableFuture.failedFuture(error)
-                  : fetchFrom(
-                      addresses, Stream.concat(errors.stream(), Stream.of(error)).toList(), source);
-            });
+        .exceptionallyCompose(failure -> {
+          CapstanException error = GrpcErrors.fromStatus(failure);
+          return FINAL.contains(error.failure())
+              ? CompletableFuture.failedFuture(error)
+              : fetchFrom(
+                  addresses, Stream.concat(errors.stream(), Stream.of(error)).toList(), source);
+        });
   }
 
   private ClusterView install(String address, ClusterView view) {

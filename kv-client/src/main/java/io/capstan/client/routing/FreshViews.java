@@ -42,26 +42,22 @@ public final class FreshViews {
                 "no node returned the cluster view within " + limit.toMillis() + " ms"));
     return timeouts
         .failAfter(limit, retryUntil(ticker.nanos() + limit.toNanos(), last))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    failure instanceof TimeoutException
-                        ? last.get()
-                        : GrpcErrors.fromStatus(failure)));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                failure instanceof TimeoutException ? last.get() : GrpcErrors.fromStatus(failure)));
   }
 
   private CompletableFuture<ClusterView> retryUntil(
       long endNanos, AtomicReference<CapstanException> last) {
     return views
         .refresh()
-        .exceptionallyCompose(
-            failure -> {
-              CapstanException cause = GrpcErrors.fromStatus(failure);
-              last.set(cause);
-              return cause.failure().retryable() && endNanos - ticker.nanos() > 0
-                  ? CompletableFuture.completedFuture(last)
-                      .thenComposeAsync(again -> retryUntil(endNanos, again), delayed)
-                  : CompletableFuture.failedFuture(cause);
-            });
+        .exceptionallyCompose(failure -> {
+          CapstanException cause = GrpcErrors.fromStatus(failure);
+          last.set(cause);
+          return cause.failure().retryable() && endNanos - ticker.nanos() > 0
+              ? CompletableFuture.completedFuture(last)
+                  .thenComposeAsync(again -> retryUntil(endNanos, again), delayed)
+              : CompletableFuture.failedFuture(cause);
+        });
   }
 }

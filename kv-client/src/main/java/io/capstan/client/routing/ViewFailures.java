@@ -35,12 +35,11 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
         .skip(wasAccepted ? last : 0)
         .filter(error -> error.failure() == Failure.UNAUTHENTICATED)
         .findFirst()
-        .orElseGet(
-            () ->
-                CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "none of %s returned the cluster view; last error: %s%s%s"
-                        .formatted(addresses, explained(last), earlierMistake(last), proxy())));
+        .orElseGet(() ->
+            CapstanException.of(
+                Failure.UNAVAILABLE,
+                "none of %s returned the cluster view; last error: %s%s%s"
+                    .formatted(addresses, explained(last), earlierMistake(last), proxy())));
   }
 
   private String earlierMistake(int last) {

@@ -232,10 +232,9 @@ public final class HeldToken {
       token.updateAndGet(held -> (held == null ? rest : held.merge(rest)).mergeSettled(seen));
       // A later version of a CRDT does not imply the earlier ones.
       seen.stamps().forEach(crdt ? unsettled::removeExact : unsettled::removeThrough);
-      floors.forEach(
-          (keyspace, rows) ->
-              unsettled.add(
-                  keyspace, new UnsettledFloors(rows.exact(), unsettledRows.evicted()), crdt));
+      floors.forEach((keyspace, rows) ->
+          unsettled.add(
+              keyspace, new UnsettledFloors(rows.exact(), unsettledRows.evicted()), crdt));
     }
   }
 

@@ -34,10 +34,8 @@ public final class InDoubtRows {
   public Runnable add(Set<Bucket> rows) {
     rows.forEach(bucket -> transactions.merge(bucket, 1, Integer::sum));
     return () ->
-        rows.forEach(
-            bucket ->
-                transactions.computeIfPresent(
-                    bucket, (same, count) -> count == 1 ? null : count - 1));
+        rows.forEach(bucket ->
+            transactions.computeIfPresent(bucket, (same, count) -> count == 1 ? null : count - 1));
   }
 
   public boolean isEmpty() {

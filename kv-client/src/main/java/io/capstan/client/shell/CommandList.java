@@ -49,16 +49,15 @@ final class CommandList implements IHelpSectionRenderer {
   private static Map<String, Line> lines(Help help) {
     Map<String, Line> lines = new LinkedHashMap<>();
     help.subcommands()
-        .forEach(
-            (names, command) -> {
-              var usage = command.commandSpec().usageMessage();
-              String summary =
-                  Stream.of(usage.header(), usage.description())
-                      .flatMap(Stream::of)
-                      .findFirst()
-                      .orElse("");
-              lines.put(names.split(",", -1)[0], new Line(names, summary));
-            });
+        .forEach((names, command) -> {
+          var usage = command.commandSpec().usageMessage();
+          String summary =
+              Stream.of(usage.header(), usage.description())
+                  .flatMap(Stream::of)
+                  .findFirst()
+                  .orElse("");
+          lines.put(names.split(",", -1)[0], new Line(names, summary));
+        });
     if (lines.containsKey("shell")) { // the launcher's commands, which the shell lacks
       lines.put("server", new Line("server", "Runs one node, as under systemd."));
       lines.put(

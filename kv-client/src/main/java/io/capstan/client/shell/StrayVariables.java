@@ -49,13 +49,12 @@ record StrayVariables(Terminal terminal, ParseResult command) {
       terminal.warn("KV_HOME is empty, so the default cluster is used");
     }
     new TreeMap<>(terminal.environment())
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(PREFIX) && !value.isBlank()) {
-                meaningOf(name.substring(PREFIX.length()))
-                    .ifPresent(meant -> check(name, SettingText.ofVariable(value).value(), meant));
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.startsWith(PREFIX) && !value.isBlank()) {
+            meaningOf(name.substring(PREFIX.length()))
+                .ifPresent(meant -> check(name, SettingText.ofVariable(value).value(), meant));
+          }
+        });
   }
 
   private static Optional<String> meaningOf(String name) {

@@ -66,13 +66,11 @@ public final class Grant {
       Transact sent = next.build();
       return calls
           .send(sent)
-          .thenCompose(
-              result ->
-                  result.getApplied()
-                      ? completedFuture(
-                          Optional.of(
-                              new Grant(calls, sent, result, again || result.getContended())))
-                      : ask(true));
+          .thenCompose(result ->
+              result.getApplied()
+                  ? completedFuture(
+                      Optional.of(new Grant(calls, sent, result, again || result.getContended())))
+                  : ask(true));
     }
 
     private static int millis(Duration time) {

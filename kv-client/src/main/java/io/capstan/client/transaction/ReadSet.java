@@ -144,12 +144,11 @@ final class ReadSet {
   Stream<RangeCheck.Row> found(TransactionRange range) {
     return cached(range).entrySet().stream()
         .filter(entry -> entry.getValue().row.getFound())
-        .map(
-            entry ->
-                RangeCheck.Row.newBuilder()
-                    .setKey(entry.getKey())
-                    .setVersion(entry.getValue().row.getVersion())
-                    .build());
+        .map(entry ->
+            RangeCheck.Row.newBuilder()
+                .setKey(entry.getKey())
+                .setVersion(entry.getValue().row.getVersion())
+                .build());
   }
 
   private NavigableMap<ByteString, Fetched> cached(TransactionRange range) {

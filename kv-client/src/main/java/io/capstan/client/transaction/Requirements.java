@@ -53,17 +53,13 @@ final class Requirements {
     return calls
         .admit(keyspace, null)
         .thenApply(admitted -> calls.incarnation(keyspace) == required.incarnation())
-        .exceptionallyCompose(
-            thrown ->
-                isReplaced(thrown)
-                    ? CompletableFuture.completedFuture(false)
-                    : failedFuture(thrown))
-        .thenAccept(
-            same -> {
-              if (!same) {
-                throw required.failure().get();
-              }
-            });
+        .exceptionallyCompose(thrown ->
+            isReplaced(thrown) ? CompletableFuture.completedFuture(false) : failedFuture(thrown))
+        .thenAccept(same -> {
+          if (!same) {
+            throw required.failure().get();
+          }
+        });
   }
 
   private static boolean isReplaced(Throwable thrown) {
@@ -85,12 +81,11 @@ final class Requirements {
   /** Returns {@code steps}, followed by a check of each required row. */
   List<Transact.Step> addedTo(List<Transact.Step> steps) {
     List<Transact.Step> all = new ArrayList<>(steps);
-    rows.forEach(
-        (key, required) ->
-            all.add(
-                key.newStep()
-                    .setCheck(Check.newBuilder().setKey(key.bytes()).setVersion(required.version()))
-                    .build()));
+    rows.forEach((key, required) ->
+        all.add(
+            key.newStep()
+                .setCheck(Check.newBuilder().setKey(key.bytes()).setVersion(required.version()))
+                .build()));
     return all;
   }
 

@@ -73,11 +73,8 @@ public final class TransactionAttempt {
   public CompletableFuture<List<GetResult>> read(
       String keyspace, List<byte[]> keys, boolean withExpiry) {
     List<BufferedWrite> rows =
-        whileOpen(
-            () ->
-                keys.stream()
-                    .map(key -> buffer.writeOf(TransactionKey.of(keyspace, key)))
-                    .toList());
+        whileOpen(() ->
+            keys.stream().map(key -> buffer.writeOf(TransactionKey.of(keyspace, key))).toList());
     if (rows.isEmpty()) {
       return completedFuture(List.of());
     }
@@ -111,13 +108,12 @@ public final class TransactionAttempt {
     }
     return reads
         .page(next.get())
-        .thenCompose(
-            page -> {
-              synchronized (this) {
-                scan.add(page.result(), page.snapshot());
-              }
-              return finish(scan);
-            });
+        .thenCompose(page -> {
+          synchronized (this) {
+            scan.add(page.result(), page.snapshot());
+          }
+          return finish(scan);
+        });
   }
 
   /** Buffers a write at once. If the cluster does not admit it, the future and the commit fail. */
@@ -127,14 +123,13 @@ public final class TransactionAttempt {
     try {
       calls.requireTimeLeft();
       CompletableFuture<?> admitted = calls.admit(keyspace, feature);
-      return whileOpen(
-          () -> {
-            buffer.write(TransactionKey.of(keyspace, key), change);
-            if (!admitted.isDone() || admitted.isCompletedExceptionally()) {
-              admissions.add(admitted);
-            }
-            return admitted;
-          });
+      return whileOpen(() -> {
+        buffer.write(TransactionKey.of(keyspace, key), change);
+        if (!admitted.isDone() || admitted.isCompletedExceptionally()) {
+          admissions.add(admitted);
+        }
+        return admitted;
+      });
     } catch (Throwable e) {
       preventCommit(e);
       throw e;
@@ -189,11 +184,10 @@ public final class TransactionAttempt {
   /** Checks the requirements last. A version that is current then was current during the reads. */
   private CompletableFuture<Optional<TransactionConflict>> validateAndCheck() {
     return validate()
-        .thenCompose(
-            conflict ->
-                conflict.isPresent()
-                    ? completedFuture(conflict)
-                    : calls.execute(requirements.addedTo(List.of()), null));
+        .thenCompose(conflict ->
+            conflict.isPresent()
+                ? completedFuture(conflict)
+                : calls.execute(requirements.addedTo(List.of()), null));
   }
 
   private CompletableFuture<Optional<TransactionConflict>> commitWrites(
@@ -218,11 +212,10 @@ public final class TransactionAttempt {
     return increments.isEmpty()
         ? outcome
         : outcome
-            .handle(
-                (conflict, failure) ->
-                    failure == null
-                        ? conflict.filter(failed -> failed.step().hasBoundedIncrement()).isPresent()
-                        : isFailedIncrement(failure))
+            .handle((conflict, failure) ->
+                failure == null
+                    ? conflict.filter(failed -> failed.step().hasBoundedIncrement()).isPresent()
+                    : isFailedIncrement(failure))
             .thenCompose(failed -> failed ? recheck(increments) : outcome);
   }
 
@@ -247,16 +240,15 @@ public final class TransactionAttempt {
             .toList();
     return calls
         .send(Transact.newBuilder().addAllSteps(steps).build())
-        .thenApply(
-            result -> {
-              if (!result.getApplied()) {
-                return TransactionConflict.of(steps, result);
-              }
-              for (int i = 0; i < rows.size(); i++) {
-                var unused = rows.get(i).evaluate(result.getResults(i).getRow());
-              }
-              return Optional.of(new TransactionConflict(increments.get(0)));
-            });
+        .thenApply(result -> {
+          if (!result.getApplied()) {
+            return TransactionConflict.of(steps, result);
+          }
+          for (int i = 0; i < rows.size(); i++) {
+            var unused = rows.get(i).evaluate(result.getResults(i).getRow());
+          }
+          return Optional.of(new TransactionConflict(increments.get(0)));
+        });
   }
 
   /**

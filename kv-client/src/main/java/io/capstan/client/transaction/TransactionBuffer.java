@@ -99,11 +99,10 @@ final class TransactionBuffer {
    */
   List<Transact.Step> commitSteps() {
     List<Transact.Step> steps = new ArrayList<>();
-    writes.forEach(
-        (key, write) -> {
-          Transact.Step blind = reads.usedRows().containsKey(key) ? null : write.blindStep();
-          steps.add(blind != null ? blind : write.conditionalStep(reads.use(key)));
-        });
+    writes.forEach((key, write) -> {
+      Transact.Step blind = reads.usedRows().containsKey(key) ? null : write.blindStep();
+      steps.add(blind != null ? blind : write.conditionalStep(reads.use(key)));
+    });
     for (Transact.Step check : reads.checks()) {
       if (check.hasCheckRange() || !writes.containsKey(TransactionKey.of(check))) {
         steps.add(check);

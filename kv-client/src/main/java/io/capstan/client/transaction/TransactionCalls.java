@@ -143,20 +143,18 @@ public final class TransactionCalls {
       return CompletableFuture.allOf();
     }
     return time.waitingFor(requests.view(requestNanos()))
-        .thenCompose(
-            cached ->
-                refusal(cached, name, feature) == null
-                    ? completedFuture(cached)
-                    : time.waitingFor(
-                        fresh.within(Duration.ofNanos(requestNanos())).toCompletableFuture()))
-        .thenAccept(
-            view -> {
-              CapstanException refusal = refusal(view, name, feature);
-              if (refusal != null) {
-                throw refusal;
-              }
-              incarnations.putIfAbsent(name, view.keyspace(name).orElseThrow().getIncarnation());
-            });
+        .thenCompose(cached ->
+            refusal(cached, name, feature) == null
+                ? completedFuture(cached)
+                : time.waitingFor(
+                    fresh.within(Duration.ofNanos(requestNanos())).toCompletableFuture()))
+        .thenAccept(view -> {
+          CapstanException refusal = refusal(view, name, feature);
+          if (refusal != null) {
+            throw refusal;
+          }
+          incarnations.putIfAbsent(name, view.keyspace(name).orElseThrow().getIncarnation());
+        });
   }
 
   private static @Nullable CapstanException refusal(
@@ -263,20 +261,19 @@ public final class TransactionCalls {
       boolean writes = request.isWrite();
       beginRequest(writes);
       return time.waitingFor(requests.submit(request))
-          .handle(
-              (done, thrown) -> {
-                CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
-                if (writes
-                    && (failure == null
-                        ? !done.outcome().getTransact().getApplied()
-                        : failure.failure().definite())) {
-                  wroteNothing();
-                }
-                if (failure != null) {
-                  throw explained(failure);
-                }
-                return done.outcome().getTransact();
-              });
+          .handle((done, thrown) -> {
+            CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
+            if (writes
+                && (failure == null
+                    ? !done.outcome().getTransact().getApplied()
+                    : failure.failure().definite())) {
+              wroteNothing();
+            }
+            if (failure != null) {
+              throw explained(failure);
+            }
+            return done.outcome().getTransact();
+          });
     } catch (RuntimeException e) {
       return failedFuture(e);
     }

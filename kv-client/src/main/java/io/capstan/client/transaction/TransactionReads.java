@@ -88,16 +88,14 @@ final class TransactionReads {
       List<TransactionKey> keys, boolean triedHold) {
     return fetch(keys)
         .thenApply(List::of)
-        .exceptionallyCompose(
-            failure -> {
-              if (!isTooLarge(failure)) {
-                return failedFuture(failure);
-              }
-              return (triedHold ? CompletableFuture.allOf() : tryHold())
-                  .thenCompose(
-                      tried ->
-                          hold.get() == null ? prefetchEach(keys) : completedFuture(List.of()));
-            });
+        .exceptionallyCompose(failure -> {
+          if (!isTooLarge(failure)) {
+            return failedFuture(failure);
+          }
+          return (triedHold ? CompletableFuture.allOf() : tryHold())
+              .thenCompose(
+                  tried -> hold.get() == null ? prefetchEach(keys) : completedFuture(List.of()));
+        });
   }
 
   private CompletableFuture<?> tryHold() {
@@ -110,18 +108,17 @@ final class TransactionReads {
     var request = naming(keyspaces).setHoldMillis((int) millis).setProvisional(true).setHoldId(id);
     return calls
         .send(request.build(), nanosBeforeFallback())
-        .handle(
-            (result, failure) -> {
-              if (failure == null && !result.getSnapshot().isEmpty()) {
-                hold.set(new Hold(result.getSnapshot(), keyspaces));
-              } else if (calls.isEnabled(Feature.PROVISIONAL_SNAPSHOTS)) {
-                calls.sendAndForget(naming(keyspaces).setHoldId(id).setRelease(true).build());
-              }
-              if (released) {
-                release();
-              }
-              return true;
-            });
+        .handle((result, failure) -> {
+          if (failure == null && !result.getSnapshot().isEmpty()) {
+            hold.set(new Hold(result.getSnapshot(), keyspaces));
+          } else if (calls.isEnabled(Feature.PROVISIONAL_SNAPSHOTS)) {
+            calls.sendAndForget(naming(keyspaces).setHoldId(id).setRelease(true).build());
+          }
+          if (released) {
+            release();
+          }
+          return true;
+        });
   }
 
   /** Releases what this attempt holds in the cluster, including a hold that is still in flight. */
@@ -144,22 +141,20 @@ final class TransactionReads {
     }
     return calls
         .send(request.toBuilder().setSnapshot(held.id).build(), nanosBeforeFallback())
-        .thenApply(
-            result -> {
-              if (!result.getSnapshot().isEmpty()) { // this read has confirmed the snapshot
-                hold.compareAndSet(held, new Hold(result.getSnapshot(), held.keyspaces));
-              }
-              return new Read<>(result, HELD);
-            })
-        .exceptionallyCompose(
-            failure -> {
-              if (isTooLarge(failure)) {
-                return failedFuture(failure);
-              }
-              // The snapshot or one of its nodes is gone, but other replicas have the rows.
-              release();
-              return read(request);
-            });
+        .thenApply(result -> {
+          if (!result.getSnapshot().isEmpty()) { // this read has confirmed the snapshot
+            hold.compareAndSet(held, new Hold(result.getSnapshot(), held.keyspaces));
+          }
+          return new Read<>(result, HELD);
+        })
+        .exceptionallyCompose(failure -> {
+          if (isTooLarge(failure)) {
+            return failedFuture(failure);
+          }
+          // The snapshot or one of its nodes is gone, but other replicas have the rows.
+          release();
+          return read(request);
+        });
   }
 
   private long nanosBeforeFallback() {

@@ -121,19 +121,18 @@ final class TransactionTurns {
     return new Grant.Wait(calls, toReserve(locks), terms, random, hasTime)
         .start()
         .thenApply(granted -> granted.map(reservation -> begin(reservation, locks)))
-        .exceptionallyCompose(
-            thrown -> {
-              Failure failure = CapstanException.from(thrown).failure();
-              if (failure == Failure.PERMISSION_DENIED && scope == Scope.ALL_KEYSPACES) {
-                scope = Scope.WRITTEN_KEYSPACES;
-                return await(locks, bodyNanos, hasTime);
-              }
-              if (failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED) {
-                scope = Scope.NONE;
-                return completedFuture(Optional.empty());
-              }
-              return failedFuture(thrown);
-            });
+        .exceptionallyCompose(thrown -> {
+          Failure failure = CapstanException.from(thrown).failure();
+          if (failure == Failure.PERMISSION_DENIED && scope == Scope.ALL_KEYSPACES) {
+            scope = Scope.WRITTEN_KEYSPACES;
+            return await(locks, bodyNanos, hasTime);
+          }
+          if (failure == Failure.PERMISSION_DENIED || failure == Failure.VERSION_UNSUPPORTED) {
+            scope = Scope.NONE;
+            return completedFuture(Optional.empty());
+          }
+          return failedFuture(thrown);
+        });
   }
 
   private LockSet toReserve(LockSet locks) {

@@ -71,29 +71,26 @@ final class Connector {
   CompletableFuture<ManagedChannel> through(String seed, String address) {
     return CompletableFuture.completedFuture(seed)
         .thenApply(seeds::channel)
-        .thenCompose(
-            via -> {
-              via.resetConnectBackoff();
-              return verify(
-                  address,
-                  tunnels.open(address, via, () -> seeds.channel(seeds.after(seed).get(0))));
-            });
+        .thenCompose(via -> {
+          via.resetConnectBackoff();
+          return verify(
+              address, tunnels.open(address, via, () -> seeds.channel(seeds.after(seed).get(0))));
+        });
   }
 
   private CompletableFuture<ManagedChannel> verify(String address, ManagedChannel channel) {
     return AdminCalls.cluster(track(channel), VERIFY_TIMEOUT)
-        .handle(
-            (view, thrown) -> {
-              Optional<CapstanException> failure =
-                  view == null
-                      ? Optional.of(GrpcErrors.fromStatus(thrown))
-                      : Responder.of(view).mismatch(cluster, address);
-              if (failure.isPresent()) {
-                channel.shutdownNow();
-                throw failure.get();
-              }
-              return channel;
-            });
+        .handle((view, thrown) -> {
+          Optional<CapstanException> failure =
+              view == null
+                  ? Optional.of(GrpcErrors.fromStatus(thrown))
+                  : Responder.of(view).mismatch(cluster, address);
+          if (failure.isPresent()) {
+            channel.shutdownNow();
+            throw failure.get();
+          }
+          return channel;
+        });
   }
 
   private ManagedChannel track(ManagedChannel channel) {

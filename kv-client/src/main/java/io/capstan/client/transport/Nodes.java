@@ -81,11 +81,10 @@ public final class Nodes implements AutoCloseable {
       return AdminCalls.cluster(channel(address), limit);
     }
     return AdminCalls.cluster(seeds.channel(address), limit)
-        .thenApply(
-            view -> {
-              seeds.responded(address, Responder.of(view));
-              return view;
-            });
+        .thenApply(view -> {
+          seeds.responded(address, Responder.of(view));
+          return view;
+        });
   }
 
   /** Sets the cluster to which members must belong. Must be called before a view is used. */

@@ -149,12 +149,11 @@ final class Route extends Channel {
 
   /** Shares the channel of the seed with this address, which saves a connection and its check. */
   void useSeedChannel() {
-    routes.serial.execute(
-        () -> {
-          if (current == null) {
-            use(Connection.ofSocket(connector.seeds.channel(address)));
-          }
-        });
+    routes.serial.execute(() -> {
+      if (current == null) {
+        use(Connection.ofSocket(connector.seeds.channel(address)));
+      }
+    });
   }
 
   /** Stops waiting for a direct connection, because another member has needed a tunnel. */
@@ -166,10 +165,9 @@ final class Route extends Channel {
   }
 
   void close() {
-    release(
-        call ->
-            call.completeExceptionally(
-                CapstanException.of(Failure.UNAVAILABLE, "the client is closed")));
+    release(call ->
+        call.completeExceptionally(
+            CapstanException.of(Failure.UNAVAILABLE, "the client is closed")));
   }
 
   // Waiting calls.
@@ -306,12 +304,11 @@ final class Route extends Channel {
     String seed = seeds.next();
     lastSeed = seed;
     Runnable tryNext =
-        once(
-            () -> {
-              if (seeds.hasNext() && !isConnected()) {
-                connectThrough(seeds);
-              }
-            });
+        once(() -> {
+          if (seeds.hasNext() && !isConnected()) {
+            connectThrough(seeds);
+          }
+        });
     CompletableFuture<ManagedChannel> opening = connector.through(seed, address);
     routes.later(
         HEAD_START,
@@ -371,20 +368,18 @@ final class Route extends Channel {
     }
     tunnel.started();
     Runnable decide =
-        once(
-            () -> {
-              tunnel.ended();
-              if (current == null && opened.isUsable()) {
-                announce();
-              }
-              use(opened);
-            });
-    endRecheck = decide;
-    connectDirectly(
-        () -> {
-          decide.run();
-          failUnlessPending();
+        once(() -> {
+          tunnel.ended();
+          if (current == null && opened.isUsable()) {
+            announce();
+          }
+          use(opened);
         });
+    endRecheck = decide;
+    connectDirectly(() -> {
+      decide.run();
+      failUnlessPending();
+    });
     routes.later(RECHECK, decide);
   }
 
@@ -444,13 +439,12 @@ final class Route extends Channel {
             return;
           }
           if (direct.isDue(RETRY)) {
-            connectDirectly(
-                () -> {
-                  if (probe >= QUIET_PROBES && inUse.isUsable()) {
-                    announce();
-                  }
-                  failUnlessPending();
-                });
+            connectDirectly(() -> {
+              if (probe >= QUIET_PROBES && inUse.isUsable()) {
+                announce();
+              }
+              failUnlessPending();
+            });
           }
           probeLater(inUse, probe + 1);
         });

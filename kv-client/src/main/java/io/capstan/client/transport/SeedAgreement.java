@@ -57,10 +57,9 @@ public final class SeedAgreement {
         Tunnels.of(channels).isPresent() ? HostLookup.of(seed) : CompletableFuture.allOf();
     return resolved
         .thenApply(found -> channels.open(seed))
-        .thenCompose(
-            channel ->
-                AdminCalls.cluster(channel, limit)
-                    .whenComplete((view, failure) -> channel.shutdownNow()));
+        .thenCompose(channel ->
+            AdminCalls.cluster(channel, limit)
+                .whenComplete((view, failure) -> channel.shutdownNow()));
   }
 
   private static void compare(

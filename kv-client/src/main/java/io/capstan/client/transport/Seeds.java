@@ -74,9 +74,8 @@ final class Seeds {
             : -1 - rotation.indexOf(previous));
     List<String> first =
         rotation.stream()
-            .filter(
-                seed ->
-                    isReady(seed) || (previous != null && state(seed) == ConnectivityState.IDLE))
+            .filter(seed ->
+                isReady(seed) || (previous != null && state(seed) == ConnectivityState.IDLE))
             .toList();
     return Stream.concat(first.stream(), rotation.stream()).distinct().toList();
   }

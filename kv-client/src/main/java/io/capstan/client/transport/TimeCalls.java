@@ -42,11 +42,10 @@ public final class TimeCalls {
   public CompletableFuture<OptionalLong> millis(String clusterId, String address) {
     return ping(address)
         .thenApply(time -> OptionalLong.of(time.getMillis()))
-        .exceptionallyCompose(
-            thrown ->
-                GrpcErrors.fromStatus(thrown).failure() == Failure.VERSION_UNSUPPORTED
-                    ? ofEarlierRelease(clusterId, address)
-                    : CompletableFuture.failedFuture(thrown));
+        .exceptionallyCompose(thrown ->
+            GrpcErrors.fromStatus(thrown).failure() == Failure.VERSION_UNSUPPORTED
+                ? ofEarlierRelease(clusterId, address)
+                : CompletableFuture.failedFuture(thrown));
   }
 
   /** Asks the peer service, which a secured node of release 2 or 3 reserves for other nodes. */
@@ -61,13 +60,12 @@ public final class TimeCalls {
             PeerGrpc.PeerStub::clock,
             ClockRequest.newBuilder().setClusterId(clusterId).build())
         .thenApply(time -> OptionalLong.of(time.getMillis()))
-        .exceptionally(
-            thrown -> {
-              if (!REFUSALS.contains(GrpcErrors.fromStatus(thrown).failure())) {
-                throw GrpcErrors.fromStatus(thrown);
-              }
-              refusing.add(address);
-              return OptionalLong.empty();
-            });
+        .exceptionally(thrown -> {
+          if (!REFUSALS.contains(GrpcErrors.fromStatus(thrown).failure())) {
+            throw GrpcErrors.fromStatus(thrown);
+          }
+          refusing.add(address);
+          return OptionalLong.empty();
+        });
   }
 }

@@ -105,11 +105,10 @@ public final class FeedWatch<T> {
         return CompletableFuture.completedFuture(next -> null);
       }
       if (keyspace.cachedView().epoch() != plannedEpoch) {
-        return CompletableFuture.completedFuture(
-            next -> {
-              next.accept(this);
-              return plan().page(next);
-            });
+        return CompletableFuture.completedFuture(next -> {
+          next.accept(this);
+          return plan().page(next);
+        });
       }
       ReadChanges.Builder request = template.toBuilder().clearMaxBytes().setContinues(continues);
       request.getFeedBuilder().clearNow().setFrom(FeedBookmarks.within(reached, slices));

@@ -102,24 +102,22 @@ public final class MergeWatch<T> {
           keyspace
               .calls()
               .merges(node, request, limit)
-              .handle(
-                  (page, failure) -> {
-                    if (failure == null) {
-                      ends.put(id, page.getNext());
-                    } else {
-                      reason.set(GrpcErrors.fromStatus(failure));
-                    }
-                    return true;
-                  }));
+              .handle((page, failure) -> {
+                if (failure == null) {
+                  ends.put(id, page.getNext());
+                } else {
+                  reason.set(GrpcErrors.fromStatus(failure));
+                }
+                return true;
+              }));
     }
     return Stages.allOf(asked)
-        .thenApply(
-            all -> {
-              if (!covers(ends.keySet(), keyspace, view, keys)) {
-                throw reason.get();
-              }
-              return position.putAllNodes(ends).build();
-            });
+        .thenApply(all -> {
+          if (!covers(ends.keySet(), keyspace, view, keys)) {
+            throw reason.get();
+          }
+          return position.putAllNodes(ends).build();
+        });
   }
 
   private static List<String> replicas(
@@ -159,27 +157,24 @@ public final class MergeWatch<T> {
     }
     if (view.epoch() > checkedEpoch && failedNodes.contains(id)) {
       // If the watched region is lost, no page arrives to show that its slices have moved.
-      return CompletableFuture.completedFuture(
-          next -> {
-            requireCovered(view);
-            next.accept(source(id, asked.getFrom()));
-            return null;
-          });
+      return CompletableFuture.completedFuture(next -> {
+        requireCovered(view);
+        next.accept(source(id, asked.getFrom()));
+        return null;
+      });
     }
     return keyspace
         .calls()
         .merges(node.get(), asked, keyspace.deadline())
         .exceptionallyCompose(failure -> nodeFailed(id, failure))
-        .thenCompose(
-            page ->
-                viewOf(page, view)
-                    .thenApply(
-                        latest ->
-                            next -> {
-                              failedNodes.remove(id);
-                              next.accept(source(id, page.getNext()));
-                              return buildPage(latest, id, page);
-                            }));
+        .thenCompose(page ->
+            viewOf(page, view)
+                .thenApply(latest ->
+                    next -> {
+                      failedNodes.remove(id);
+                      next.accept(source(id, page.getNext()));
+                      return buildPage(latest, id, page);
+                    }));
   }
 
   /** Refreshes the view on a newer epoch, the only way a watch-only client learns of moves. */

@@ -77,11 +77,10 @@ public final class WatchPolls {
               quiet ? request.toBuilder().setWaitMillis(seconds * 1_000).build() : request,
               sender);
       CompletableFuture<T> read =
-          pending.thenApply(
-              page -> {
-                ownSession.merge(session.current());
-                return result.apply(page);
-              });
+          pending.thenApply(page -> {
+            ownSession.merge(session.current());
+            return result.apply(page);
+          });
       Futures.onCompletion(
           read,
           (value, failure) -> {

@@ -341,11 +341,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
         conflicts.stream()
             .filter(each -> each.getKey().startsWith(request.getPrefix()))
             .filter(each -> request.getKey().isEmpty() || each.getKey().equals(request.getKey()))
-            .filter(
-                each ->
-                    ByteString.unsignedLexicographicalComparator()
-                            .compare(each.getPosition(), request.getStart())
-                        >= 0)
+            .filter(each ->
+                ByteString.unsignedLexicographicalComparator()
+                        .compare(each.getPosition(), request.getStart())
+                    >= 0)
             .toList();
     var page = ListConflictsResponse.newBuilder();
     wanted.stream().limit(request.getLimit()).forEach(page::addConflicts);

@@ -28,10 +28,9 @@ final class FakeSettings {
         configured.stream()
             .filter(each -> each.getLive() && each.getName().equals(request.getName()))
             .findAny()
-            .orElseThrow(
-                () ->
-                    GrpcErrors.toStatus(
-                        CapstanException.of(Failure.INVALID_ARGUMENT, "needs a restart").error()));
+            .orElseThrow(() ->
+                GrpcErrors.toStatus(
+                    CapstanException.of(Failure.INVALID_ARGUMENT, "needs a restart").error()));
     var current = setting.toBuilder();
     if (request.hasValue()) {
       current

@@ -143,11 +143,8 @@ class MergeTest {
     assertEquals(
         List.of("a=3", "b=2"),
         fields.entrySet().stream()
-            .map(
-                field ->
-                    field.getKey().toStringUtf8()
-                        + "="
-                        + new String(field.getValue().bytes(), UTF_8))
+            .map(field ->
+                field.getKey().toStringUtf8() + "=" + new String(field.getValue().bytes(), UTF_8))
             .toList());
     assertTrue(done(maps.remove(KEY, bytes("a"))));
     assertTrue(done(maps.get(KEY, bytes("a"))).value().isEmpty());

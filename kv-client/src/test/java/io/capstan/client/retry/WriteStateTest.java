@@ -32,10 +32,8 @@ final class WriteStateTest {
       request(Operation.newBuilder().setGet(Get.getDefaultInstance()).build());
 
   private final WriteIds ids =
-      new WriteIds(
-          (shard, nanos) ->
-              CompletableFuture.completedFuture(
-                  OpenSessionResult.newBuilder().setSession(7).build()));
+      new WriteIds((shard, nanos) ->
+          CompletableFuture.completedFuture(OpenSessionResult.newBuilder().setSession(7).build()));
   private final WriteState state = new WriteState(PUT);
 
   private static Request request(Operation operation) {

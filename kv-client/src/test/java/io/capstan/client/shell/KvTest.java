@@ -51,12 +51,11 @@ class KvTest {
             "put KEY VALUE",
             "EXPIRE k 5",
             "touch KEY --ttl")
-        .forEach(
-            (line, advice) -> {
-              var terminal = CapturedTerminal.piped();
-              assertEquals(2, terminal.kv(line.split(" ")));
-              assertTrue(terminal.err().contains(advice), terminal.err());
-            });
+        .forEach((line, advice) -> {
+          var terminal = CapturedTerminal.piped();
+          assertEquals(2, terminal.kv(line.split(" ")));
+          assertTrue(terminal.err().contains(advice), terminal.err());
+        });
   }
 
   @Test

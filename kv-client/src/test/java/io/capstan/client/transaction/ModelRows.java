@@ -61,14 +61,13 @@ final class ModelRows {
     return (reverse ? rows.descendingKeySet() : rows.keySet())
         .stream()
             .filter(key -> KeyRanges.contains(range, key))
-            .map(
-                key ->
-                    ScanResult.Row.newBuilder()
-                        .setKey(key)
-                        .setValue(get(key).getValue())
-                        .setVersion(get(key).getVersion())
-                        .setExpiresAtMillis(get(key).getExpiresAtMillis())
-                        .build())
+            .map(key ->
+                ScanResult.Row.newBuilder()
+                    .setKey(key)
+                    .setValue(get(key).getValue())
+                    .setVersion(get(key).getVersion())
+                    .setExpiresAtMillis(get(key).getExpiresAtMillis())
+                    .build())
             .toList();
   }
 
@@ -93,12 +92,11 @@ final class ModelRows {
       case COMPARE_AND_SET -> version.equals(step.getCompareAndSet().getVersion());
       case CHECK_RANGE ->
           scan(KeyRanges.of(range.getPrefix(), range.getStart(), range.getEnd()), false).stream()
-              .map(
-                  row ->
-                      RangeCheck.Row.newBuilder()
-                          .setKey(row.getKey())
-                          .setVersion(row.getVersion())
-                          .build())
+              .map(row ->
+                  RangeCheck.Row.newBuilder()
+                      .setKey(row.getKey())
+                      .setVersion(row.getVersion())
+                      .build())
               .toList()
               .equals(range.getRowsList());
       default -> true;

@@ -181,10 +181,8 @@ final class TransactionBufferTest {
         }
         case 5 -> {
           buffer.write(key, BufferedWrite::delete);
-          calls.add(
-              rows ->
-                  rows.apply(
-                      key.newStep().setDelete(Delete.newBuilder().setKey(key.bytes())).build()));
+          calls.add(rows ->
+              rows.apply(key.newStep().setDelete(Delete.newBuilder().setKey(key.bytes())).build()));
         }
         default -> IntStream.range(0, random.nextInt(1, 4)).forEach(i -> increment(key));
       }
@@ -238,11 +236,10 @@ final class TransactionBufferTest {
     }
 
     private void expect(Object seen, Function<ModelRows, Object> serial) {
-      calls.add(
-          rows -> {
-            assertEquals(serial.apply(rows), seen);
-            return true;
-          });
+      calls.add(rows -> {
+        assertEquals(serial.apply(rows), seen);
+        return true;
+      });
     }
 
     private void fetch(List<TransactionKey> keys) {

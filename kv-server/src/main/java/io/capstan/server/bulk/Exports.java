@@ -91,16 +91,15 @@ public final class Exports implements AutoCloseable {
   /** Sets a store's exporter, and passes it the exports that have survived a restart. */
   public void register(Store store, Exporter exporter) {
     exporters.put(store, exporter);
-    exports.forEach(
-        (id, export) -> {
-          try {
-            if (export.stored().getRequest().getStore() == store) {
-              exporter.inUse(export.stored());
-            }
-          } catch (IOException e) {
-            release(id);
-          }
-        });
+    exports.forEach((id, export) -> {
+      try {
+        if (export.stored().getRequest().getStore() == store) {
+          exporter.inUse(export.stored());
+        }
+      } catch (IOException e) {
+        release(id);
+      }
+    });
   }
 
   /** Executes a receiver's request. Blocks for the disk and for the I/O budget. */
@@ -222,26 +221,24 @@ public final class Exports implements AutoCloseable {
   }
 
   private void evict(Predicate<LocalExport> which, String reason) {
-    exports.forEach(
-        (id, export) -> {
-          if (which.test(export)) {
-            LOG.warn(
-                "Deleting the checkpoint of a transfer to node {}: {}",
-                export.stored().getReceiver(),
-                reason);
-            release(id);
-          }
-        });
+    exports.forEach((id, export) -> {
+      if (which.test(export)) {
+        LOG.warn(
+            "Deleting the checkpoint of a transfer to node {}: {}",
+            export.stored().getReceiver(),
+            reason);
+        release(id);
+      }
+    });
   }
 
   /** Deletes the matching exports, whose receivers must then start over. */
   public void release(Predicate<StoredExport> which) {
-    exports.forEach(
-        (id, export) -> {
-          if (which.test(export.stored())) {
-            release(id);
-          }
-        });
+    exports.forEach((id, export) -> {
+      if (which.test(export.stored())) {
+        release(id);
+      }
+    });
   }
 
   private void release(long id) {

@@ -44,9 +44,8 @@ public final class LoadedConfig {
   /** Returns all settings in the order of the help text. */
   public List<Effective> settings() {
     return Settings.all()
-        .map(
-            setting ->
-                new Effective(setting.key(), values.canonical(setting), values.origin(setting)))
+        .map(setting ->
+            new Effective(setting.key(), values.canonical(setting), values.origin(setting)))
         .toList();
   }
 }

@@ -42,10 +42,9 @@ public final class Values {
     Settings.relations()
         .flatMap(relation -> relation.violation(values).stream())
         .findFirst()
-        .ifPresent(
-            violation -> {
-              throw new ConfigException(violation);
-            });
+        .ifPresent(violation -> {
+          throw new ConfigException(violation);
+        });
     return values;
   }
 

@@ -146,10 +146,8 @@ public final class Coordinator {
   public List<Subpack<PackedGetsResponse>> getAll(
       OperationRequest first, PackedGets gets, long began) {
     List<Subpack<PackedGetsResponse>> subpacks = new ArrayList<>(divideGets(first, gets));
-    subpacks.replaceAll(
-        subpack ->
-            accounting.chargeGets(
-                first, gets, began, subpack.recovering(Coordinator::refusedGets)));
+    subpacks.replaceAll(subpack ->
+        accounting.chargeGets(first, gets, began, subpack.recovering(Coordinator::refusedGets)));
     return subpacks;
   }
 
@@ -290,17 +288,15 @@ public final class Coordinator {
     }
     return earlier
         .find(state, request, candidates)
-        .thenCompose(
-            found ->
-                found.isPresent()
-                    ? CompletableFuture.completedFuture(found.get())
-                    : placements
-                        .fetched(state.epoch())
-                        .thenCompose(
-                            now ->
-                                Pauses.wasConverted(state, now, request)
-                                    ? route(now, request)
-                                    : dispatch(now, request)));
+        .thenCompose(found ->
+            found.isPresent()
+                ? CompletableFuture.completedFuture(found.get())
+                : placements
+                    .fetched(state.epoch())
+                    .thenCompose(now ->
+                        Pauses.wasConverted(state, now, request)
+                            ? route(now, request)
+                            : dispatch(now, request)));
   }
 
   private CompletionStage<OperationResponse> queryOrDispatch(
@@ -312,11 +308,10 @@ public final class Coordinator {
 
   private CompletionStage<OperationResponse> query(ClusterState state, OperationRequest request) {
     return CompletableFuture.completedFuture(request)
-        .thenCompose(
-            query -> {
-              Queries.check(state, query);
-              return dispatch(state, query);
-            });
+        .thenCompose(query -> {
+          Queries.check(state, query);
+          return dispatch(state, query);
+        });
   }
 
   /** Repeats a query whose index is unknown, if the other members have newer metadata. */
@@ -328,13 +323,12 @@ public final class Coordinator {
     }
     return placements
         .fetched(tried.epoch() + 1)
-        .thenCompose(
-            latest -> {
-              Routing.checkKnown(latest, request.context());
-              return latest.epoch() > tried.epoch()
-                  ? query(latest, request)
-                  : CompletableFuture.failedFuture(failure);
-            });
+        .thenCompose(latest -> {
+          Routing.checkKnown(latest, request.context());
+          return latest.epoch() > tried.epoch()
+              ? query(latest, request)
+              : CompletableFuture.failedFuture(failure);
+        });
   }
 
   private CompletionStage<OperationResponse> dispatch(

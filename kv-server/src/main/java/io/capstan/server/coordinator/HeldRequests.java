@@ -60,12 +60,11 @@ final class HeldRequests {
     }
     return attempt
         .execute(request, beganNanos)
-        .thenCompose(
-            response ->
-                wasInterrupted(state, request, response.outcome().getError())
-                        && tryHold(request, untilNanos)
-                    ? resume(state, request, untilNanos)
-                    : CompletableFuture.completedFuture(response));
+        .thenCompose(response ->
+            wasInterrupted(state, request, response.outcome().getError())
+                    && tryHold(request, untilNanos)
+                ? resume(state, request, untilNanos)
+                : CompletableFuture.completedFuture(response));
   }
 
   /** Returns true if an attempt had no effect because it met a fence or the swap. */

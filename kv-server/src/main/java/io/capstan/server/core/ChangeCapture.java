@@ -58,10 +58,8 @@ record ChangeCapture(ShardFeeds feeds, ShardTime time, MutableRows rows) {
               .setWrites((int) batch.getWritesList().stream().map(Write::getKey).distinct().count())
               .addKeyspaceIncarnations(keyspace)
               .build();
-      effects.forEach(
-          (key, effect) ->
-              replace(
-                  keyspace, key, effect, at, event().setTransaction(transaction), time.millis()));
+      effects.forEach((key, effect) ->
+          replace(keyspace, key, effect, at, event().setTransaction(transaction), time.millis()));
     }
   }
 

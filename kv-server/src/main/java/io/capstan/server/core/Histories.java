@@ -80,12 +80,11 @@ final class Histories {
     sparseIndex = format3;
     timeMillis = leaseTimeMillis;
     budget = new Budget();
-    heads.forEach(
-        (keyspace, head) -> {
-          if (head.getStalled() || History.dueMillis(head) <= leaseTimeMillis) {
-            history(keyspace, rows).expireLeases(latest(keyspace, new LogVersion(index, 0), rows));
-          }
-        });
+    heads.forEach((keyspace, head) -> {
+      if (head.getStalled() || History.dueMillis(head) <= leaseTimeMillis) {
+        history(keyspace, rows).expireLeases(latest(keyspace, new LogVersion(index, 0), rows));
+      }
+    });
   }
 
   /** Finishes an entry and returns the revisions that it added, by keyspace. */
@@ -94,11 +93,10 @@ final class Histories {
       return Map.of();
     }
     Map<Integer, History.Added> added = new HashMap<>();
-    open.forEach(
-        (keyspace, history) -> {
-          heads.put(keyspace, history.finish());
-          added.put(keyspace, history.added());
-        });
+    open.forEach((keyspace, history) -> {
+      heads.put(keyspace, history.finish());
+      added.put(keyspace, history.added());
+    });
     open.clear();
     return added;
   }
@@ -160,14 +158,13 @@ final class Histories {
             .map(Write::getKey)
             .collect(Collectors.toSet());
     List<History.Write> writes = new ArrayList<>(effects.size());
-    effects.forEach(
-        (key, effect) -> {
-          if (effect instanceof Effect.Store store) {
-            writes.add(new History.Write(key, store.row().payload(), keepingLease.contains(key)));
-          } else if (effect instanceof Effect.Remove) {
-            writes.add(new History.Write(key, null, false));
-          }
-        });
+    effects.forEach((key, effect) -> {
+      if (effect instanceof Effect.Store store) {
+        writes.add(new History.Write(key, store.row().payload(), keepingLease.contains(key)));
+      } else if (effect instanceof Effect.Remove) {
+        writes.add(new History.Write(key, null, false));
+      }
+    });
     return writes;
   }
 

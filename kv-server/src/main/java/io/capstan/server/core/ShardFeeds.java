@@ -151,24 +151,22 @@ public final class ShardFeeds {
       return Map.of();
     }
     Map<Integer, History.Added> added = new TreeMap<>();
-    writers.forEach(
-        (keyspace, writer) -> {
-          added.put(keyspace, writer.finish());
-          restore(keyspace, writer.head());
-        });
+    writers.forEach((keyspace, writer) -> {
+      added.put(keyspace, writer.finish());
+      restore(keyspace, writer.head());
+    });
     writers.clear();
     return added;
   }
 
   private void openDueFeeds(ShardTime time, MutableRows rows) {
     dueMillis = Long.MAX_VALUE;
-    heads.forEach(
-        (keyspace, head) -> {
-          if (FeedWriter.dueMillis(head) <= time.millis()) {
-            var unused = writer(keyspace, time, rows);
-          } else {
-            dueMillis = Math.min(dueMillis, FeedWriter.dueMillis(head));
-          }
-        });
+    heads.forEach((keyspace, head) -> {
+      if (FeedWriter.dueMillis(head) <= time.millis()) {
+        var unused = writer(keyspace, time, rows);
+      } else {
+        dueMillis = Math.min(dueMillis, FeedWriter.dueMillis(head));
+      }
+    });
   }
 }

@@ -56,9 +56,8 @@ final class ShardSessions {
   void takeChanges(BiConsumer<SessionKey, Optional<SessionRecord>> action) {
     own.takeChanges((id, row) -> action.accept(new SessionKey(SessionKey.OWN, id), row));
     if (!guests.isEmpty()) {
-      guests.forEach(
-          (shard, table) ->
-              table.takeChanges((id, row) -> action.accept(new SessionKey(shard, id), row)));
+      guests.forEach((shard, table) ->
+          table.takeChanges((id, row) -> action.accept(new SessionKey(shard, id), row)));
       guests.values().removeIf(table -> table.size() == 0);
     }
   }

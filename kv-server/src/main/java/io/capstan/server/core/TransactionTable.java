@@ -200,10 +200,8 @@ public final class TransactionTable {
     boolean expires =
         locks.conflicts(increments).stream()
             .flatMap(holder -> Objects.requireNonNull(intents.get(holder)).getLocksList().stream())
-            .anyMatch(
-                lock ->
-                    lock.getExpiryMillis() != 0
-                        && increments.keys().containsKey(Claim.Key.of(lock)));
+            .anyMatch(lock ->
+                lock.getExpiryMillis() != 0 && increments.keys().containsKey(Claim.Key.of(lock)));
     return expires ? Steps.ESCALATE : Steps.CONFLICT;
   }
 
@@ -329,11 +327,8 @@ public final class TransactionTable {
     List<Intent.Lock> zeros =
         intents.getOrDefault(attempt, Intent.getDefaultInstance()).getLocksList().stream()
             .filter(Intent.Lock::hasAddition)
-            .map(
-                lock ->
-                    lock.toBuilder()
-                        .setAddition(lock.getAddition().toBuilder().clearDelta())
-                        .build())
+            .map(lock ->
+                lock.toBuilder().setAddition(lock.getAddition().toBuilder().clearDelta()).build())
             .toList();
     write(zeros, new Commit(attempt, FeedTransaction.getDefaultInstance(), at.version, 0), at);
   }

@@ -136,12 +136,11 @@ public final class AddressChanges {
   private CompletionStage<Boolean> respondsAtOldAddress(Node member, Node caller) {
     return peers
         .hello(member.getAddress())
-        .handle(
-            (answer, failure) ->
-                answer != null
-                    && answer.getNode().getId().equals(caller.getId())
-                    && answer.getNode().getIncarnation().equals(caller.getIncarnation())
-                    && !IdentityChecks.sameAddresses(answer.getNode(), caller));
+        .handle((answer, failure) ->
+            answer != null
+                && answer.getNode().getId().equals(caller.getId())
+                && answer.getNode().getIncarnation().equals(caller.getIncarnation())
+                && !IdentityChecks.sameAddresses(answer.getNode(), caller));
   }
 
   /**
@@ -193,19 +192,17 @@ public final class AddressChanges {
         MetadataCommand.newBuilder().setMoveNode(self.toBuilder().clearRegion()).build();
     Futures.onCompletion(
         respondsAtOldAddress(member, self)
-            .thenCompose(
-                runs -> {
-                  if (runs) {
-                    stop.accept(cloneError(member, self));
-                    return CompletableFuture.completedFuture(null);
-                  }
-                  return Hellos.of(peers, view.members())
-                      .thenCompose(
-                          hellos -> {
-                            requireAddresses(state, hellos);
-                            return metadata.propose(command);
-                          });
-                }),
+            .thenCompose(runs -> {
+              if (runs) {
+                stop.accept(cloneError(member, self));
+                return CompletableFuture.completedFuture(null);
+              }
+              return Hellos.of(peers, view.members())
+                  .thenCompose(hellos -> {
+                    requireAddresses(state, hellos);
+                    return metadata.propose(command);
+                  });
+            }),
         (done, failure) -> {
           claiming.set(false);
           if (failure != null) {

@@ -339,10 +339,8 @@ public final class ClusterState {
   /** Returns true if the node has a replica of an EVENTUAL slice, or is planned to get one. */
   public boolean holdsSlices(String node) {
     return metadata.getSlicesList().stream()
-        .anyMatch(
-            slice ->
-                new SliceHolders(slice).include(node)
-                    || slice.getPlannedReplicasList().contains(node));
+        .anyMatch(slice ->
+            new SliceHolders(slice).include(node) || slice.getPlannedReplicasList().contains(node));
   }
 
   /** Returns true if the node has a replica of the Raft group or is receiving one. */
@@ -545,11 +543,10 @@ public final class ClusterState {
     return metadata.getKeyspacesList().stream()
         .filter(keyspace -> !Conversions.isHidden(keyspace.getName()))
         .map(Conversions::withoutOwnFeed)
-        .map(
-            keyspace ->
-                keyspace.hasConversion() && !mayRead.test(keyspace.getName())
-                    ? Conversions.withoutFailure(keyspace)
-                    : keyspace)
+        .map(keyspace ->
+            keyspace.hasConversion() && !mayRead.test(keyspace.getName())
+                ? Conversions.withoutFailure(keyspace)
+                : keyspace)
         .toList();
   }
 

@@ -101,19 +101,18 @@ public final class Formation {
   private CompletionStage<?> call(Node node) {
     return peers
         .hello(node.getAddress())
-        .handle(
-            (response, failure) -> {
-              try {
-                if (failure == null) {
-                  accept(node, response);
-                } else {
-                  throwIfPermanent(node, failure);
-                }
-              } catch (CapstanException refusal) {
-                formed.completeExceptionally(refusal);
-              }
-              return null;
-            });
+        .handle((response, failure) -> {
+          try {
+            if (failure == null) {
+              accept(node, response);
+            } else {
+              throwIfPermanent(node, failure);
+            }
+          } catch (CapstanException refusal) {
+            formed.completeExceptionally(refusal);
+          }
+          return null;
+        });
   }
 
   private void accept(Node node, HelloResponse response) {

@@ -63,10 +63,9 @@ public final class Greeter {
   public HelloResponse answer(HelloRequest request) {
     greeting
         .refusal(request)
-        .ifPresent(
-            refusal -> {
-              throw refusal;
-            });
+        .ifPresent(refusal -> {
+          throw refusal;
+        });
     if (!cluster.get().formed() && recovering.getAsBoolean()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

@@ -88,19 +88,17 @@ final class GroupTransition {
     // Slices that the plan omits keep their current replicas, or finish the step in progress.
     after
         .getSlicesBuilderList()
-        .forEach(
-            slice ->
-                SliceTransition.plan(
-                    slice,
-                    slice.getNextReplicasCount() > 0
-                        ? List.copyOf(slice.getNextReplicasList())
-                        : List.copyOf(slice.getReplicasList())));
+        .forEach(slice ->
+            SliceTransition.plan(
+                slice,
+                slice.getNextReplicasCount() > 0
+                    ? List.copyOf(slice.getNextReplicasList())
+                    : List.copyOf(slice.getReplicasList())));
     command.getSlicesList().stream()
         .filter(slice -> SliceTransition.isSlice(state, slice.getSlice()))
-        .forEach(
-            slice ->
-                SliceTransition.plan(
-                    after.getSlicesBuilder(slice.getSlice()), slice.getReplicasList()));
+        .forEach(slice ->
+            SliceTransition.plan(
+                after.getSlicesBuilder(slice.getSlice()), slice.getReplicasList()));
   }
 
   static MetadataResult report(ClusterMetadata state, ReportVoters report) {
@@ -136,12 +134,11 @@ final class GroupTransition {
     return report.getPeersCount() == 0 || !state.supports(Feature.REJOIN)
         ? report.getVotersList()
         : report.getVotersList().stream()
-            .filter(
-                id ->
-                    state
-                        .node(id)
-                        .filter(node -> report.getPeersList().contains(ClusterState.peerId(node)))
-                        .isPresent())
+            .filter(id ->
+                state
+                    .node(id)
+                    .filter(node -> report.getPeersList().contains(ClusterState.peerId(node)))
+                    .isPresent())
             .toList();
   }
 

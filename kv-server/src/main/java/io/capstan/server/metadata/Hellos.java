@@ -25,12 +25,11 @@ public final class Hellos {
     Map<String, HelloResponse> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
         members.stream()
-            .map(
-                member ->
-                    peers
-                        .hello(member.getAddress())
-                        .handle((answer, failure) -> note(answers, member, answer))
-                        .toCompletableFuture())
+            .map(member ->
+                peers
+                    .hello(member.getAddress())
+                    .handle((answer, failure) -> note(answers, member, answer))
+                    .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls).thenApply(done -> answers);
   }
@@ -39,11 +38,9 @@ public final class Hellos {
   public static CompletionStage<Map<String, Long>> epochs(
       PeerClient peers, Collection<Node> members) {
     return of(peers, members)
-        .thenApply(
-            answers ->
-                answers.entrySet().stream()
-                    .collect(
-                        Collectors.toMap(Map.Entry::getKey, each -> each.getValue().getEpoch())));
+        .thenApply(answers ->
+            answers.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().getEpoch())));
   }
 
   /** Throws VERSION_UNSUPPORTED unless all given nodes responded and have the feature. */

@@ -100,19 +100,17 @@ public record IndexSurvey(
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     CompletableFuture<?>[] calls =
         asked.nodes().stream()
-            .map(
-                node ->
-                    statuses
-                        .apply(node.getId(), request)
-                        .thenAccept(
-                            status -> {
-                              epoch.accumulateAndGet(status.getEpoch(), Math::max);
-                              note(status, leaders);
-                              if (isComplete(asked, leaders)) {
-                                ended.complete(true);
-                              }
-                            })
-                        .toCompletableFuture())
+            .map(node ->
+                statuses
+                    .apply(node.getId(), request)
+                    .thenAccept(status -> {
+                      epoch.accumulateAndGet(status.getEpoch(), Math::max);
+                      note(status, leaders);
+                      if (isComplete(asked, leaders)) {
+                        ended.complete(true);
+                      }
+                    })
+                    .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     Futures.onCompletion(CompletableFuture.allOf(calls), (done, failure) -> ended.complete(true));
     return ended

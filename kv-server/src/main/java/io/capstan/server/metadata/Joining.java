@@ -55,9 +55,8 @@ public final class Joining {
   /** Returns whether the members include this node's disk as the replacement of a lost one. */
   public static boolean hasRejoined(List<Node> members, Node self) {
     return members.stream()
-        .anyMatch(
-            member ->
-                member.getRejoined() && member.getIncarnation().equals(self.getIncarnation()));
+        .anyMatch(member ->
+            member.getRejoined() && member.getIncarnation().equals(self.getIncarnation()));
   }
 
   /**

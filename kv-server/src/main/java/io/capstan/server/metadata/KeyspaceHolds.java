@@ -14,12 +14,11 @@ public final class KeyspaceHolds {
   /** Returns why splits and merges must wait, or empty if they may run. */
   public static Optional<String> migrationHold(ClusterMetadata state) {
     return LoadTransition.migrationHold(state)
-        .or(
-            () ->
-                state.getKeyspacesList().stream()
-                    .filter(Conversions::isRunning)
-                    .findFirst()
-                    .map(Conversions::describe));
+        .or(() ->
+            state.getKeyspacesList().stream()
+                .filter(Conversions::isRunning)
+                .findFirst()
+                .map(Conversions::describe));
   }
 
   /** Returns true if tombstone GC must skip the keyspace, whose rows are being copied. */

@@ -104,13 +104,12 @@ public final class KeyspaceRollout {
         MetadataCommand.newBuilder().setFinishReplacement(state.getEpoch()).build();
     return fenced
         .thenCompose(done -> metadata.propose(finish))
-        .exceptionally(
-            failure -> {
-              throw CapstanException.of(
-                  Failure.OUTCOME_UNKNOWN,
-                  "the keyspaces were replaced, and will open automatically once every shard and the metadata have a leader: "
-                      + CapstanException.from(failure).error().getMessage());
-            });
+        .exceptionally(failure -> {
+          throw CapstanException.of(
+              Failure.OUTCOME_UNKNOWN,
+              "the keyspaces were replaced, and will open automatically once every shard and the metadata have a leader: "
+                  + CapstanException.from(failure).error().getMessage());
+        });
   }
 
   /**

@@ -41,11 +41,9 @@ public final class LoadTransition {
         .filter(each -> each.getIncarnation() == incarnation)
         .filter(each -> !Conversions.isHidden(each.getName()))
         .findAny()
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.KEYSPACE_GONE,
-                    "the keyspace was dropped or replaced during the restore"));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.KEYSPACE_GONE, "the keyspace was dropped or replaced during the restore"));
   }
 
   private static Keyspace begin(ClusterMetadata state, Keyspace keyspace, KeyspaceLoad load) {

@@ -72,37 +72,33 @@ public final class MemberChanges {
   public CompletionStage<?> setLeaderRegions(MetadataCommand command) {
     return metadata
         .latestWith(Feature.REGIONS)
-        .thenCompose(
-            state -> {
-              MetadataResult preview = MetadataTransition.apply(state.metadata(), command);
-              ClusterState after = new ClusterState(preview.getMetadata());
-              if (preview.hasError() || !Topology.hasMisplacedVoters(after)) {
-                return metadata.propose(command).thenAccept(done -> {});
-              }
-              return reachable(state)
-                  .thenCompose(
-                      reachable -> {
-                        MovePlan.ofVoters(after).requireMajorities(reachable::contains);
-                        return metadata
-                            .propose(command)
-                            .thenApply(
-                                done -> MovePlan.ofVoters(new ClusterState(done.getMetadata())))
-                            .thenCompose(plan -> start(plan, false, reachable))
-                            .thenAccept(done -> {});
-                      });
-            });
+        .thenCompose(state -> {
+          MetadataResult preview = MetadataTransition.apply(state.metadata(), command);
+          ClusterState after = new ClusterState(preview.getMetadata());
+          if (preview.hasError() || !Topology.hasMisplacedVoters(after)) {
+            return metadata.propose(command).thenAccept(done -> {});
+          }
+          return reachable(state)
+              .thenCompose(reachable -> {
+                MovePlan.ofVoters(after).requireMajorities(reachable::contains);
+                return metadata
+                    .propose(command)
+                    .thenApply(done -> MovePlan.ofVoters(new ClusterState(done.getMetadata())))
+                    .thenCompose(plan -> start(plan, false, reachable))
+                    .thenAccept(done -> {});
+              });
+        });
   }
 
   private CompletionStage<ChangeNodesResponse> plan(
       boolean planOnly, BiFunction<ClusterState, Set<String>, MovePlan> planner) {
     ClusterState local = formed();
     return reachable(local)
-        .thenCompose(
-            reachable ->
-                // The local state may be stale: this node may have been paused or partitioned.
-                (planOnly ? CompletableFuture.completedFuture(local) : metadata.latest())
-                    .thenCompose(
-                        latest -> start(planner.apply(latest, reachable), planOnly, reachable)));
+        .thenCompose(reachable ->
+            // The local state may be stale: this node may have been paused or partitioned.
+            (planOnly ? CompletableFuture.completedFuture(local) : metadata.latest())
+                .thenCompose(
+                    latest -> start(planner.apply(latest, reachable), planOnly, reachable)));
   }
 
   private CompletionStage<ChangeNodesResponse> start(
@@ -130,17 +126,16 @@ public final class MemberChanges {
     state.require(Feature.REJOIN);
     List<Node> member = state.node(request.getId()).stream().toList();
     return Hellos.of(peers, member)
-        .thenCompose(
-            hellos -> {
-              if (hellos.values().stream()
-                  .anyMatch(hello -> state.refusal(hello.getNode()).isEmpty())) {
-                throw CapstanException.of(
-                    Failure.INVALID_ARGUMENT,
-                    "node '%s' is running with its disk; only a node that has lost its disk can rejoin"
-                        .formatted(request.getId()));
-              }
-              return metadata.propose(MetadataCommand.newBuilder().setAllowRejoin(request).build());
-            })
+        .thenCompose(hellos -> {
+          if (hellos.values().stream()
+              .anyMatch(hello -> state.refusal(hello.getNode()).isEmpty())) {
+            throw CapstanException.of(
+                Failure.INVALID_ARGUMENT,
+                "node '%s' is running with its disk; only a node that has lost its disk can rejoin"
+                    .formatted(request.getId()));
+          }
+          return metadata.propose(MetadataCommand.newBuilder().setAllowRejoin(request).build());
+        })
         .thenApply(done -> AllowRejoinResponse.getDefaultInstance());
   }
 
@@ -156,11 +151,10 @@ public final class MemberChanges {
   /** Returns the members that respond. Fails if any of them runs a release without moves. */
   private CompletionStage<Set<String>> reachable(ClusterState state) {
     return Hellos.of(peers, state.nodes())
-        .thenApply(
-            hellos -> {
-              hellos.forEach((node, hello) -> requireMoves(node, hello.getMetadataFormat()));
-              return hellos.keySet();
-            });
+        .thenApply(hellos -> {
+          hellos.forEach((node, hello) -> requireMoves(node, hello.getMetadataFormat()));
+          return hellos.keySet();
+        });
   }
 
   private static void requireMoves(String node, int format) {

@@ -186,11 +186,10 @@ public final class MetadataFollower {
         .propose(member, emptyProposal)
         .thenAccept(answer -> receive(metadata(answer.getResult())))
         .thenRunAsync(this::adoptLatest, background)
-        .exceptionally(
-            failure -> {
-              LOG.debug("Cannot fetch the metadata from {}", member, failure);
-              return null;
-            });
+        .exceptionally(failure -> {
+          LOG.debug("Cannot fetch the metadata from {}", member, failure);
+          return null;
+        });
   }
 
   /** Returns the response to another node's poll, which is empty if that node is up to date. */

@@ -107,16 +107,12 @@ public final class MetadataGroup {
   private CompletionStage<MetadataResult> submitUntil(
       CompletableFuture<?> end, MetadataCommand command) {
     return submit(command)
-        .exceptionallyCompose(
-            failure ->
-                end.isDone()
-                    ? CompletableFuture.failedFuture(failure)
-                    : orElse(
-                        CapstanException.from(failure),
-                        () ->
-                            timers
-                                .delay(RETRY_DELAY)
-                                .thenCompose(due -> submitUntil(end, command))));
+        .exceptionallyCompose(failure ->
+            end.isDone()
+                ? CompletableFuture.failedFuture(failure)
+                : orElse(
+                    CapstanException.from(failure),
+                    () -> timers.delay(RETRY_DELAY).thenCompose(due -> submitUntil(end, command))));
   }
 
   /**
@@ -129,9 +125,8 @@ public final class MetadataGroup {
 
   private CompletionStage<Void> requireSupport(List<Node> members, MetadataCommand command) {
     return Hellos.of(peers, members)
-        .thenAccept(
-            hellos ->
-                Hellos.requireSupport(members.stream().map(Node::getId).toList(), hellos, command));
+        .thenAccept(hellos ->
+            Hellos.requireSupport(members.stream().map(Node::getId).toList(), hellos, command));
   }
 
   /** Returns true if every member must support the change as soon as it is committed. */
@@ -155,11 +150,10 @@ public final class MetadataGroup {
   /** Reads the latest state, and fails if the cluster does not have the feature yet. */
   public CompletionStage<ClusterState> latestWith(Feature feature) {
     return latest()
-        .thenApply(
-            state -> {
-              state.require(feature);
-              return state;
-            });
+        .thenApply(state -> {
+          state.require(feature);
+          return state;
+        });
   }
 
   private CompletionStage<MetadataResult> awaitEpoch(MetadataResult done) {
@@ -218,17 +212,13 @@ public final class MetadataGroup {
 
   private CompletionStage<MetadataResult> submit(MetadataCommand command) {
     return proposeHere(command)
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? CompletableFuture.completedFuture(done)
-                    : forward(command, failure))
+        .handle((done, failure) ->
+            failure == null ? CompletableFuture.completedFuture(done) : forward(command, failure))
         .thenCompose(Function.identity())
-        .thenApply(
-            done -> {
-              stateListener.accept(done.getMetadata());
-              return done;
-            });
+        .thenApply(done -> {
+          stateListener.accept(done.getMetadata());
+          return done;
+        });
   }
 
   /** Forwards a locally rejected change to the leader or, if it is unknown, to each member. */
@@ -271,15 +261,14 @@ public final class MetadataGroup {
               Failure.UNAVAILABLE, "no node that leads the metadata group could be reached"));
     }
     return remote(members.get(0), command)
-        .exceptionallyCompose(
-            failure -> {
-              CapstanException refusal = CapstanException.from(failure);
-              var leaderFirst =
-                  Comparator.comparing((String node) -> !node.equals(refusal.error().getTryNode()));
-              return orElse(
-                  refusal,
-                  () -> tryMembers(command, members.stream().skip(1).sorted(leaderFirst).toList()));
-            });
+        .exceptionallyCompose(failure -> {
+          CapstanException refusal = CapstanException.from(failure);
+          var leaderFirst =
+              Comparator.comparing((String node) -> !node.equals(refusal.error().getTryNode()));
+          return orElse(
+              refusal,
+              () -> tryMembers(command, members.stream().skip(1).sorted(leaderFirst).toList()));
+        });
   }
 
   /** Tries another node only after a definite, retryable failure. */
@@ -298,15 +287,14 @@ public final class MetadataGroup {
             .build();
     return peers
         .propose(node, request)
-        .thenApply(
-            response -> {
-              try {
-                return MetadataResult.parseFrom(response.getResult());
-              } catch (InvalidProtocolBufferException e) {
-                throw CapstanException.of(
-                    Failure.INTERNAL, "node " + node + " returned a corrupt metadata result");
-              }
-            });
+        .thenApply(response -> {
+          try {
+            return MetadataResult.parseFrom(response.getResult());
+          } catch (InvalidProtocolBufferException e) {
+            throw CapstanException.of(
+                Failure.INTERNAL, "node " + node + " returned a corrupt metadata result");
+          }
+        });
   }
 
   private static CompletionStage<MetadataResult> refuse(MetadataResult result) {

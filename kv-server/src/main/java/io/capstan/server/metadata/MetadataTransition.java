@@ -274,11 +274,10 @@ public final class MetadataTransition {
     return OptionValues.setIn(options).stream()
         .filter(option -> !option.appliesTo(mode))
         .findFirst()
-        .map(
-            option ->
-                QUORUM_SETTINGS.contains(option)
-                    ? "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a STRONG one writes to a majority, always syncs, and has no conflicts"
-                    : option.modeRule(option.jsonName()));
+        .map(option ->
+            QUORUM_SETTINGS.contains(option)
+                ? "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a STRONG one writes to a majority, always syncs, and has no conflicts"
+                : option.modeRule(option.jsonName()));
   }
 
   /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */

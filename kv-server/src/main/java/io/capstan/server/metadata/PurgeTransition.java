@@ -100,9 +100,8 @@ final class PurgeTransition {
     purge.setThroughMillis(allMillis).clearAhead();
     new PurgeHorizon(allMillis, horizon.ahead())
         .aheadByMillis()
-        .forEach(
-            (millis, ahead) ->
-                purge.addAheadBuilder().setThroughMillis(millis).addAllSlices(ahead));
+        .forEach((millis, ahead) ->
+            purge.addAheadBuilder().setThroughMillis(millis).addAllSlices(ahead));
   }
 
   /** Returns true if a slice that the round covers is moving or has moved since the round began. */

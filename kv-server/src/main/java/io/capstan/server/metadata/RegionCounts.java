@@ -24,12 +24,8 @@ public final class RegionCounts {
   public static List<Region> toRegions(Map<String, Integer> counts) {
     return new TreeMap<>(counts)
         .entrySet().stream()
-            .map(
-                count ->
-                    Region.newBuilder()
-                        .setName(count.getKey())
-                        .setReplicas(count.getValue())
-                        .build())
+            .map(count ->
+                Region.newBuilder().setName(count.getKey()).setReplicas(count.getValue()).build())
             .toList();
   }
 
@@ -76,15 +72,13 @@ public final class RegionCounts {
 
   private static boolean hasReachedPlan(ClusterState state, String region) {
     return state.metadata().getSlicesList().stream()
-        .allMatch(
-            slice ->
-                Stream.of(slice.getNextReplicasList(), slice.getPlannedReplicasList())
-                    .filter(nodes -> !nodes.isEmpty())
-                    .allMatch(
-                        nodes ->
-                            GroupTransition.isSame(
-                                within(state, region, nodes),
-                                within(state, region, slice.getReplicasList()))));
+        .allMatch(slice ->
+            Stream.of(slice.getNextReplicasList(), slice.getPlannedReplicasList())
+                .filter(nodes -> !nodes.isEmpty())
+                .allMatch(nodes ->
+                    GroupTransition.isSame(
+                        within(state, region, nodes),
+                        within(state, region, slice.getReplicasList()))));
   }
 
   static List<String> within(ClusterState state, String region, List<String> nodes) {

@@ -114,10 +114,9 @@ public final class RejoinTransition {
   private static Node member(ClusterState state, String id) {
     return state
         .node(id)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT, ClusterState.unknownNode(id, state.nodes())));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INVALID_ARGUMENT, ClusterState.unknownNode(id, state.nodes())));
   }
 
   private static ClusterMetadata.Builder with(ClusterMetadata state, Node member) {

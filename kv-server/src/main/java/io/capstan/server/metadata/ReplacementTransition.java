@@ -25,19 +25,15 @@ final class ReplacementTransition {
       return MetadataTransition.refused(state, Failure.INVALID_ARGUMENT, hold.get());
     }
     return find(state, request)
-        .map(
-            replacement ->
-                MetadataResult.newBuilder()
-                    .setMetadata(
-                        replacement.getName().equals(request.getName())
-                            ? state
-                            : swap(
-                                    MetadataTransition.nextEpoch(state),
-                                    replacement,
-                                    request.getName())
-                                .build())
-                    .setKeyspace(replacement.toBuilder().setName(request.getName()))
-                    .build())
+        .map(replacement ->
+            MetadataResult.newBuilder()
+                .setMetadata(
+                    replacement.getName().equals(request.getName())
+                        ? state
+                        : swap(MetadataTransition.nextEpoch(state), replacement, request.getName())
+                            .build())
+                .setKeyspace(replacement.toBuilder().setName(request.getName()))
+                .build())
         .orElseGet(() -> gone(state, request));
   }
 
@@ -76,10 +72,9 @@ final class ReplacementTransition {
     return state.getKeyspacesList().stream()
         .filter(Conversions::isRunning)
         // A keyspace with both the name and the incarnation shows that the request is a repetition.
-        .filter(
-            each ->
-                each.getName().equals(request.getName())
-                    != (each.getIncarnation() == request.getReplacement()))
+        .filter(each ->
+            each.getName().equals(request.getName())
+                != (each.getIncarnation() == request.getReplacement()))
         .findFirst()
         .map(Conversions::describe)
         .or(() -> KeyspaceHolds.reservation(state, request.getName()));

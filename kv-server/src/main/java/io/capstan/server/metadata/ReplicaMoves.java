@@ -57,11 +57,10 @@ final class ReplicaMoves {
     List<String> removed = present.stream().filter(node -> !planned.contains(node)).toList();
     List<String> added = planned.stream().filter(node -> !present.contains(node)).toList();
     return IntStream.range(0, Math.max(removed.size(), added.size()))
-        .mapToObj(
-            i ->
-                ReplicaMove.newBuilder()
-                    .setFrom(i < removed.size() ? removed.get(i) : "")
-                    .setTo(i < added.size() ? added.get(i) : ""))
+        .mapToObj(i ->
+            ReplicaMove.newBuilder()
+                .setFrom(i < removed.size() ? removed.get(i) : "")
+                .setTo(i < added.size() ? added.get(i) : ""))
         .toList();
   }
 }

@@ -115,18 +115,16 @@ final class TopologyChecks {
       ClusterState state, Map<String, Integer> counts, Predicate<String> reachable) {
     Map<String, Integer> before = RegionCounts.of(state.metadata().getRegionsList());
     List<Member> usable = new ArrayList<>();
-    counts.forEach(
-        (region, count) -> {
-          List<Member> holders = RegionalPlacement.within(region, Topology.holders(state));
-          int growth = count - before.getOrDefault(region, 0);
-          usable.addAll(
-              growth == 0
-                  ? holders.stream()
-                      .filter(node -> reachable.test(node.id()) || state.holdsSlices(node.id()))
-                      .toList()
-                  : ReplicationChecks.live(
-                      holders, growth > 0 ? holders.size() : count, reachable));
-        });
+    counts.forEach((region, count) -> {
+      List<Member> holders = RegionalPlacement.within(region, Topology.holders(state));
+      int growth = count - before.getOrDefault(region, 0);
+      usable.addAll(
+          growth == 0
+              ? holders.stream()
+                  .filter(node -> reachable.test(node.id()) || state.holdsSlices(node.id()))
+                  .toList()
+              : ReplicationChecks.live(holders, growth > 0 ? holders.size() : count, reachable));
+    });
     return usable;
   }
 

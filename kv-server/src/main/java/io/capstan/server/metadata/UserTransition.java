@@ -64,9 +64,8 @@ final class UserTransition {
     long end = overlap.getEndMillis();
     return tokens.stream()
         .filter(token -> token.getExpiresMillis() > overlap.getStartMillis())
-        .map(
-            token ->
-                token.toBuilder().setExpiresMillis(Math.min(token.getExpiresMillis(), end)).build())
+        .map(token ->
+            token.toBuilder().setExpiresMillis(Math.min(token.getExpiresMillis(), end)).build())
         .toList();
   }
 
@@ -101,11 +100,10 @@ final class UserTransition {
     for (UserRecord.Builder user : state.getUsersBuilderList()) {
       List<Grant> moved =
           user.getUser().getGrantsList().stream()
-              .map(
-                  grant ->
-                      grant.getKeyspace().equals(from)
-                          ? grant.toBuilder().setKeyspace(to).build()
-                          : grant)
+              .map(grant ->
+                  grant.getKeyspace().equals(from)
+                      ? grant.toBuilder().setKeyspace(to).build()
+                      : grant)
               .distinct()
               .toList();
       user.getUserBuilder().clearGrants().addAllGrants(moved);

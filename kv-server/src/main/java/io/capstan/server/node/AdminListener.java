@@ -55,11 +55,10 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
     return components
         .connections
         .https()
-        .map(
-            context ->
-                identifiesUsers
-                    ? new ServerTls(context, Optional.of(components.connections.revocation()))
-                    : new ServerTls(context));
+        .map(context ->
+            identifiesUsers
+                ? new ServerTls(context, Optional.of(components.connections.revocation()))
+                : new ServerTls(context));
   }
 
   private static AdminPages pages(

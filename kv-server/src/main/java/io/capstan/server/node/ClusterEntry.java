@@ -151,12 +151,11 @@ final class ClusterEntry {
       return replica()
           .filter(RaftGroup::running)
           .map(group -> group.submit(entry))
-          .orElseGet(
-              () ->
-                  CompletableFuture.failedFuture(
-                      CapstanException.of(
-                          Failure.NOT_A_REPLICA,
-                          "this node has no running replica of the metadata group")));
+          .orElseGet(() ->
+              CompletableFuture.failedFuture(
+                  CapstanException.of(
+                      Failure.NOT_A_REPLICA,
+                      "this node has no running replica of the metadata group")));
     }
 
     @Override
@@ -172,9 +171,8 @@ final class ClusterEntry {
   /** Returns the configured initial members, with only their ID and address set. */
   static List<Node> first(ClusterConfig config) {
     return config.initialNodes().stream()
-        .map(
-            node ->
-                Node.newBuilder().setId(node.id()).setAddress(node.address().toString()).build())
+        .map(node ->
+            Node.newBuilder().setId(node.id()).setAddress(node.address().toString()).build())
         .toList();
   }
 
@@ -321,10 +319,9 @@ final class ClusterEntry {
     ClusterState state = view.get();
     return state.slicesAreMoving()
         || state.groups().stream()
-            .anyMatch(
-                group ->
-                    group.getPlannedReplicasList().contains(self.getId())
-                        && !group.getReplicasList().contains(self.getId()));
+            .anyMatch(group ->
+                group.getPlannedReplicasList().contains(self.getId())
+                    && !group.getReplicasList().contains(self.getId()));
   }
 
   private void poll() {

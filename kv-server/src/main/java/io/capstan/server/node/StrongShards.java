@@ -130,12 +130,11 @@ record StrongShards(
                 .withAddresses(peerId -> RaftPeers.raftAddress(view, peerId))
                 .withInterceptor(new FencedSenders(view.fencedDisks())),
             runtime);
-    raft.compareDiskWith(
-        () ->
-            view.members().stream()
-                .filter(node -> !node.getId().equals(id))
-                .map(RaftPeers::voter)
-                .toList());
+    raft.compareDiskWith(() ->
+        view.members().stream()
+            .filter(node -> !node.getId().equals(id))
+            .map(RaftPeers::voter)
+            .toList());
     raft.serveTermChecks(new TermCheckHandler(raft, cluster)::answer);
     var leaders = new StreamedFreshness(raft, view, peers::freshness);
     LocalShards local =

@@ -52,11 +52,10 @@ public final class WorkerLagProbe implements Executor {
       return;
     }
     sampledAt = now;
-    workers.execute(
-        () -> {
-          recordDelay(now);
-          task.run();
-        });
+    workers.execute(() -> {
+      recordDelay(now);
+      task.run();
+    });
   }
 
   private void recordDelay(long submittedNanos) {

@@ -202,10 +202,9 @@ public final class Access {
         .get()
         .user(caller.name())
         .map(user -> user.getUser().getGrantsList())
-        .filter(
-            grants ->
-                !grants.isEmpty()
-                    && grants.stream().allMatch(grant -> grant.getRole() == Role.ROLE_BACKUP))
+        .filter(grants ->
+            !grants.isEmpty()
+                && grants.stream().allMatch(grant -> grant.getRole() == Role.ROLE_BACKUP))
         .isPresent();
   }
 }

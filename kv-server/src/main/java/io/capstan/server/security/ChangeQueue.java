@@ -31,11 +31,10 @@ final class ChangeQueue {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     return Objects.requireNonNull(last.getAndSet(ended))
         .thenCompose(earlier -> change.get())
-        .whenComplete(
-            (result, failure) -> {
-              slots.release();
-              ended.complete(null);
-            })
+        .whenComplete((result, failure) -> {
+          slots.release();
+          ended.complete(null);
+        })
         .minimalCompletionStage(); // canceling the result must not skip the release
   }
 }

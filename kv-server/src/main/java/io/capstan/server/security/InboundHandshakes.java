@@ -63,15 +63,13 @@ public final class InboundHandshakes implements Consumer<Channel> {
       SslHandler tls = channel.pipeline().get(SslHandler.class);
       var unused =
           tls.handshakeFuture()
-              .addListener(
-                  handshake -> {
-                    if (handshake.isSuccess()) {
-                      open.get().accepted(channel, PeerCertificates.of(tls.engine().getSession()));
-                    } else {
-                      TlsFailures.describe(handshake.cause())
-                          .ifPresent(cause -> log(address, cause));
-                    }
-                  });
+              .addListener(handshake -> {
+                if (handshake.isSuccess()) {
+                  open.get().accepted(channel, PeerCertificates.of(tls.engine().getSession()));
+                } else {
+                  TlsFailures.describe(handshake.cause()).ifPresent(cause -> log(address, cause));
+                }
+              });
     } else if (peerUsesTls) {
       log(address, "the peer uses TLS, but this node has no certificates");
     }

@@ -83,11 +83,10 @@ final class NodeCertificateCheck {
       return Optional.empty(); // The JDK ignores the usages of a directly trusted certificate.
     }
     return CertificateChains.usageProblem(leaf, usage)
-        .map(
-            text ->
-                text
-                    + "; nodes connect to each other, so reissue it with digitalSignature,"
-                    + " serverAuth and clientAuth");
+        .map(text ->
+            text
+                + "; nodes connect to each other, so reissue it with digitalSignature,"
+                + " serverAuth and clientAuth");
   }
 
   private static Optional<String> curve(X509Certificate leaf) {

@@ -81,10 +81,9 @@ public final class NodeCertificates {
   /** Reloads the files that have changed, and returns true if any of them is now in use. */
   public boolean refresh() {
     boolean renewed =
-        renewal.run(
-            () ->
-                store.reloadCredentials(
-                    next -> accept(next, defect -> !tolerated.containsKey(defect))));
+        renewal.run(() ->
+            store.reloadCredentials(
+                next -> accept(next, defect -> !tolerated.containsKey(defect))));
     boolean revoked = revocation.run(store::reloadRevocations);
     warnings().forEach(warning -> daily(LOG::warn, warning));
     unusable()

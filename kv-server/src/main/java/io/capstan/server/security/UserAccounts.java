@@ -105,9 +105,8 @@ public final class UserAccounts {
     return propose(state, MetadataCommand.newBuilder().setChangeUser(change).build())
         .thenApply(
             done -> new ClusterState(done.getMetadata()).user(change.getName()).orElseThrow())
-        .thenApply(
-            user ->
-                SetUserResponse.newBuilder().setUser(tokens.listed(user)).setToken(token).build());
+        .thenApply(user ->
+            SetUserResponse.newBuilder().setUser(tokens.listed(user)).setToken(token).build());
   }
 
   /** Removes a user, whose later requests are then rejected. */
@@ -121,24 +120,21 @@ public final class UserAccounts {
   public CompletionStage<ListUsersResponse> list() {
     return metadata
         .latest()
-        .thenApply(
-            state ->
-                ListUsersResponse.newBuilder()
-                    .addAllUsers(
-                        state.metadata().getUsersList().stream().map(tokens::listed).toList())
-                    .build());
+        .thenApply(state ->
+            ListUsersResponse.newBuilder()
+                .addAllUsers(state.metadata().getUsersList().stream().map(tokens::listed).toList())
+                .build());
   }
 
   /** Returns all users with their token hashes, for a backup. */
   public CompletionStage<ExportUsersResponse> export() {
     return metadata
         .latest()
-        .thenApply(
-            state ->
-                ExportUsersResponse.newBuilder()
-                    .addAllUsers(
-                        state.metadata().getUsersList().stream().map(tokens::exported).toList())
-                    .build());
+        .thenApply(state ->
+            ExportUsersResponse.newBuilder()
+                .addAllUsers(
+                    state.metadata().getUsersList().stream().map(tokens::exported).toList())
+                .build());
   }
 
   /**
@@ -152,12 +148,10 @@ public final class UserAccounts {
       return metadata.propose(drop).thenAccept(done -> {});
     }
     String keyspace = request.getName();
-    return changes.submit(
-        () ->
-            revoke(keyspace, state -> state.hasKeyspace(keyspace))
-                .thenCompose(revoked -> metadata.propose(drop))
-                .thenCompose(
-                    done -> revokeAfterDrop(keyspace, new ClusterState(done.getMetadata()))));
+    return changes.submit(() ->
+        revoke(keyspace, state -> state.hasKeyspace(keyspace))
+            .thenCompose(revoked -> metadata.propose(drop))
+            .thenCompose(done -> revokeAfterDrop(keyspace, new ClusterState(done.getMetadata()))));
   }
 
   /** Revokes grants that another node wrote during a drop. Never fails: the drop has committed. */
@@ -166,37 +160,32 @@ public final class UserAccounts {
       return CompletableFuture.completedFuture(null);
     }
     return revoke(keyspace, state -> !state.hasKeyspace(keyspace))
-        .exceptionally(
-            failure -> {
-              LOG.warn(
-                  "Grants on dropped keyspace {} may remain; see kv user list", keyspace, failure);
-              return null;
-            });
+        .exceptionally(failure -> {
+          LOG.warn("Grants on dropped keyspace {} may remain; see kv user list", keyspace, failure);
+          return null;
+        });
   }
 
   /** Revokes the grants on a keyspace, one user at a time, as long as the condition holds. */
   private CompletionStage<Void> revoke(String keyspace, Predicate<ClusterState> condition) {
     return metadata
         .latest()
-        .thenCompose(
-            state -> {
-              Optional<User> holder = holder(state, keyspace);
-              if (holder.isEmpty() || !condition.test(state)) {
-                return CompletableFuture.completedFuture(null);
-              }
-              return metadata
-                  .propose(revocation(holder.get(), keyspace))
-                  .thenCompose(done -> revoke(keyspace, condition));
-            });
+        .thenCompose(state -> {
+          Optional<User> holder = holder(state, keyspace);
+          if (holder.isEmpty() || !condition.test(state)) {
+            return CompletableFuture.completedFuture(null);
+          }
+          return metadata
+              .propose(revocation(holder.get(), keyspace))
+              .thenCompose(done -> revoke(keyspace, condition));
+        });
   }
 
   private static Optional<User> holder(ClusterState state, String keyspace) {
     return state.metadata().getUsersList().stream()
         .map(UserRecord::getUser)
-        .filter(
-            user ->
-                user.getGrantsList().stream()
-                    .anyMatch(grant -> grant.getKeyspace().equals(keyspace)))
+        .filter(user ->
+            user.getGrantsList().stream().anyMatch(grant -> grant.getKeyspace().equals(keyspace)))
         .findFirst();
   }
 
@@ -227,11 +216,10 @@ public final class UserAccounts {
       return metadata.propose(command);
     }
     return Hellos.of(peers, view.members())
-        .thenCompose(
-            hellos -> {
-              Hellos.require(state.metadataGroup().getReplicasList(), hellos, Feature.USERS);
-              return metadata.propose(command);
-            });
+        .thenCompose(hellos -> {
+          Hellos.require(state.metadataGroup().getReplicasList(), hellos, Feature.USERS);
+          return metadata.propose(command);
+        });
   }
 
   /** Throws INVALID_ARGUMENT if a user name is malformed or reserved. */

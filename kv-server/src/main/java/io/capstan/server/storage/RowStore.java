@@ -222,10 +222,9 @@ public interface RowStore extends AutoCloseable {
 
     public boolean overlapsAny(List<KeyRange> others) {
       return others.stream()
-          .anyMatch(
-              other ->
-                  Arrays.compareUnsigned(from, other.to) < 0
-                      && Arrays.compareUnsigned(other.from, to) < 0);
+          .anyMatch(other ->
+              Arrays.compareUnsigned(from, other.to) < 0
+                  && Arrays.compareUnsigned(other.from, to) < 0);
     }
   }
 

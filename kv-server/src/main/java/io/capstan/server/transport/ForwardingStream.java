@@ -105,11 +105,10 @@ final class ForwardingStream
     if (flushScheduled.compareAndSet(false, true)) {
       environment
           .writer()
-          .execute(
-              () -> {
-                flushScheduled.set(false);
-                drain();
-              });
+          .execute(() -> {
+            flushScheduled.set(false);
+            drain();
+          });
     }
   }
 
@@ -121,12 +120,11 @@ final class ForwardingStream
     RequestFrame.Builder frame =
         RequestFrame.newBuilder().setFormat(FORMAT).setContext(environment.context().get());
     long now = environment.ticker().nanos();
-    takeBatch(
-        next -> {
-          long millisLeft = TimeUnit.NANOSECONDS.toMillis(next.deadlineNanos() - now);
-          next.item().getHeaderBuilder().setDeadlineMillis((int) Math.max(1, millisLeft));
-          frame.addItems(next.item());
-        });
+    takeBatch(next -> {
+      long millisLeft = TimeUnit.NANOSECONDS.toMillis(next.deadlineNanos() - now);
+      next.item().getHeaderBuilder().setDeadlineMillis((int) Math.max(1, millisLeft));
+      frame.addItems(next.item());
+    });
     return frame.getItemsCount() == 0 ? null : frame.setNumber(++lastFrame).build();
   }
 

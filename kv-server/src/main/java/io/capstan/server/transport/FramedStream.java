@@ -269,13 +269,12 @@ abstract class FramedStream<Q, R, F, G> implements ClientResponseObserver<F, G> 
 
   /** Fails the selected requests. Queued ones are dropped, and late responses are ignored. */
   final void fail(Predicate<Q> selected, Supplier<CapstanException> cause) {
-    unanswered.forEach(
-        (id, pending) -> {
-          if (selected.test(pending.request) && remove(id) != null) {
-            boolean sent = !pending.claim();
-            pending.result.completeExceptionally(failure(cause.get(), sent));
-          }
-        });
+    unanswered.forEach((id, pending) -> {
+      if (selected.test(pending.request) && remove(id) != null) {
+        boolean sent = !pending.claim();
+        pending.result.completeExceptionally(failure(cause.get(), sent));
+      }
+    });
     queue.removeIf(Pending::isClaimed);
   }
 }

@@ -51,11 +51,10 @@ public record Greeting(String clusterId, Node self, FormatRanges formats) {
     }
     return formats
         .conflict(FormatRanges.of(theirFormats))
-        .map(
-            conflict ->
-                CapstanException.of(
-                    Failure.VERSION_UNSUPPORTED,
-                    "node %s at %s has no format in common with node %s (%s); upgrade the older one"
-                        .formatted(node.getId(), node.getAddress(), self.getId(), conflict)));
+        .map(conflict ->
+            CapstanException.of(
+                Failure.VERSION_UNSUPPORTED,
+                "node %s at %s has no format in common with node %s (%s); upgrade the older one"
+                    .formatted(node.getId(), node.getAddress(), self.getId(), conflict)));
   }
 }

@@ -58,12 +58,11 @@ final class PeerLinks<L extends PeerLinks.Link> implements AutoCloseable {
 
   void closeOutdated() {
     Map<String, String> current = addresses.get();
-    links.forEach(
-        (id, link) -> {
-          if (!link.address().equals(current.get(id)) && links.remove(id, link)) {
-            link.close();
-          }
-        });
+    links.forEach((id, link) -> {
+      if (!link.address().equals(current.get(id)) && links.remove(id, link)) {
+        link.close();
+      }
+    });
   }
 
   boolean allMatch(Predicate<L> condition) {

@@ -122,12 +122,11 @@ public final class ReplicaLinks implements ReplicaPeers {
     links.closeOutdated();
     addresses
         .get()
-        .forEach(
-            (id, address) -> {
-              if (!id.equals(greeting.self().getId())) {
-                maintain(id, address);
-              }
-            });
+        .forEach((id, address) -> {
+          if (!id.equals(greeting.self().getId())) {
+            maintain(id, address);
+          }
+        });
     if (isBusy()) {
       whileBusy.soon();
     }

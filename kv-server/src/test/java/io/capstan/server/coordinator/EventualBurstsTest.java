@@ -107,12 +107,11 @@ class EventualBurstsTest {
     Row barrier = nodes.stateRow(nodes.n1, MAP);
     nodes.workers =
         task ->
-            tasks.add(
-                () -> {
-                  task.run();
-                  Await.result(nodes.n1.store(nodes.key(MAP.row()), barrier));
-                  Await.result(nodes.n2.store(nodes.key(MAP.row()), barrier));
-                });
+            tasks.add(() -> {
+              task.run();
+              Await.result(nodes.n1.store(nodes.key(MAP.row()), barrier));
+              Await.result(nodes.n2.store(nodes.key(MAP.row()), barrier));
+            });
 
     var updates = burst(30, "carts", i -> nodes.add(MAP, "f" + i, value, List.of()));
 

@@ -82,10 +82,9 @@ public final class FakeShard implements ShardLog {
                   new ReadPoint(
                       43, 3, true, List.of("n1"), ReadPoint.Path.LOG, OptionalLong.of(0), 0));
             })
-        .orElseGet(
-            () ->
-                CompletableFuture.failedStage(
-                    CapstanException.of(Failure.NOT_CAUGHT_UP, "nobody leads")));
+        .orElseGet(() ->
+            CompletableFuture.failedStage(
+                CapstanException.of(Failure.NOT_CAUGHT_UP, "nobody leads")));
   }
 
   @Override

@@ -83,15 +83,14 @@ class LaggingQueriesTest {
     ClusterMetadata.Builder later = metadata.toBuilder().setEpoch(metadata.getEpoch() + 1);
     later.getKeyspacesBuilderList().stream()
         .filter(keyspace -> keyspace.getName().equals("strong"))
-        .forEach(
-            keyspace ->
-                keyspace
-                    .getIndexesBuilder()
-                    .setVersion(1)
-                    .addIndexesBuilder()
-                    .setId(1)
-                    .setName("by-n")
-                    .addFields("/n"));
+        .forEach(keyspace ->
+            keyspace
+                .getIndexesBuilder()
+                .setVersion(1)
+                .addIndexesBuilder()
+                .setId(1)
+                .setName("by-n")
+                .addFields("/n"));
     return later.build();
   }
 

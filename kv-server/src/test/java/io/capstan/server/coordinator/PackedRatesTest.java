@@ -107,9 +107,8 @@ class PackedRatesTest {
     put.getPutBuilder().setKey(KEYS.get(0)).setValue(KEYS.get(0));
     OperationRequest first = request(HEADER.toBuilder().setStamp(stamp).build(), put.build());
     return node.coordinator.putAll(first, pack.build(), System.nanoTime()).stream()
-        .filter(
-            subpack ->
-                subpack.start().toCompletableFuture().join() instanceof PackedPutsResponse.Answered)
+        .filter(subpack ->
+            subpack.start().toCompletableFuture().join() instanceof PackedPutsResponse.Answered)
         .mapToInt(subpack -> subpack.positions().size())
         .sum();
   }

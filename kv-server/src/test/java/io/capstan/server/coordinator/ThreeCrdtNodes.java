@@ -126,14 +126,8 @@ public final class ThreeCrdtNodes implements AutoCloseable {
   private static ClusterMetadata formed(KeyspaceOptions options) {
     Bootstrap.Builder bootstrap =
         Bootstrap.newBuilder().setClusterId("demo").setStrongShards(1).setReplication(3);
-    NODES.forEach(
-        node ->
-            bootstrap
-                .addNodesBuilder()
-                .setId(node)
-                .setIncarnation(node)
-                .setZone(node)
-                .setWeight(100));
+    NODES.forEach(node ->
+        bootstrap.addNodesBuilder().setId(node).setIncarnation(node).setZone(node).setWeight(100));
     var create =
         CreateKeyspaceRequest.newBuilder()
             .setName(KEYSPACE)

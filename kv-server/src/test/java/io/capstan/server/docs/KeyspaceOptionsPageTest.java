@@ -68,15 +68,14 @@ class KeyspaceOptionsPageTest {
 
   private static String sections(boolean permanent) {
     return KeyspaceOption.where(option -> option.isPermanent() == permanent).stream()
-        .map(
-            option ->
-                Markdown.heading(3, option.flag())
-                    + Markdown.paragraph(Markdown.text(option.help()))
-                    + Markdown.item("Flag", "`--" + option.flag() + "`")
-                    + Markdown.item("JSON field", jsonField(option))
-                    + Markdown.item("Keyspaces", modes(option))
-                    + Markdown.item("Default", byDefault(option))
-                    + "\n")
+        .map(option ->
+            Markdown.heading(3, option.flag())
+                + Markdown.paragraph(Markdown.text(option.help()))
+                + Markdown.item("Flag", "`--" + option.flag() + "`")
+                + Markdown.item("JSON field", jsonField(option))
+                + Markdown.item("Keyspaces", modes(option))
+                + Markdown.item("Default", byDefault(option))
+                + "\n")
         .collect(joining());
   }
 
@@ -123,9 +122,8 @@ class KeyspaceOptionsPageTest {
           schema(option.type()) + description(written, option.jsonName(), option.help()));
       if (option.type() == OptionType.RETENTION) {
         Stream.of("history_millis", "history_revisions")
-            .forEach(
-                name ->
-                    properties.put(name, schema(OptionType.SIZE) + description(written, name, "")));
+            .forEach(name ->
+                properties.put(name, schema(OptionType.SIZE) + description(written, name, "")));
       }
     }
     assertTrue(

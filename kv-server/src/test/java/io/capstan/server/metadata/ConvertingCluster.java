@@ -81,16 +81,15 @@ final class ConvertingCluster {
   }
 
   MetadataCommand begin(String name, KeyspaceLayout layout, String copyTo) {
-    return command(
-        it ->
-            it.getChangeConversionBuilder()
-                .getBeginBuilder()
-                .setTimeMillis(nowMillis)
-                .getRequestBuilder()
-                .setName(name)
-                .setIncarnation(keyspace(name).getIncarnation())
-                .setLayout(layout)
-                .setCopyTo(copyTo));
+    return command(it ->
+        it.getChangeConversionBuilder()
+            .getBeginBuilder()
+            .setTimeMillis(nowMillis)
+            .getRequestBuilder()
+            .setName(name)
+            .setIncarnation(keyspace(name).getIncarnation())
+            .setLayout(layout)
+            .setCopyTo(copyTo));
   }
 
   static MetadataCommand cancel(String name, long id) {
@@ -99,32 +98,29 @@ final class ConvertingCluster {
   }
 
   MetadataCommand rename(String name, String newName) {
-    return command(
-        it ->
-            it.getRenameKeyspaceBuilder()
-                .setName(name)
-                .setIncarnation(keyspace(name).getIncarnation())
-                .setNewName(newName));
+    return command(it ->
+        it.getRenameKeyspaceBuilder()
+            .setName(name)
+            .setIncarnation(keyspace(name).getIncarnation())
+            .setNewName(newName));
   }
 
   /** Returns a command of the current run. */
   MetadataCommand step(Consumer<ConversionChange.Builder> kind) {
-    return command(
-        it ->
-            kind.accept(
-                it.getChangeConversionBuilder().setId(record().getId()).setRun(record().getRun())));
+    return command(it ->
+        kind.accept(
+            it.getChangeConversionBuilder().setId(record().getId()).setRun(record().getRun())));
   }
 
   /** Claims and pauses the conversion, and returns the swap of that pause. */
   MetadataCommand pause() {
     apply(step(it -> it.setClaim(true)));
     long fence = apply(step(it -> it.setPause(true))).getFenceEpoch();
-    return step(
-        it ->
-            it.getSwapBuilder()
-                .setFenceEpoch(fence)
-                .setTimeMillis(nowMillis)
-                .setLatestStampMillis(nowMillis - 1));
+    return step(it ->
+        it.getSwapBuilder()
+            .setFenceEpoch(fence)
+            .setTimeMillis(nowMillis)
+            .setLatestStampMillis(nowMillis - 1));
   }
 
   Keyspace convert(String name, KeyspaceLayout layout) {
@@ -134,13 +130,12 @@ final class ConvertingCluster {
 
   void grantRead(String user, String... keyspaces) {
     apply(
-        command(
-            it -> {
-              var grants = it.getChangeUserBuilder().setName(user).getGrantsBuilder();
-              for (String keyspace : keyspaces) {
-                grants.addGrantsBuilder().setRole(Role.ROLE_READ).setKeyspace(keyspace);
-              }
-            }));
+        command(it -> {
+          var grants = it.getChangeUserBuilder().setName(user).getGrantsBuilder();
+          for (String keyspace : keyspaces) {
+            grants.addGrantsBuilder().setRole(Role.ROLE_READ).setKeyspace(keyspace);
+          }
+        }));
   }
 
   List<String> grants(String user) {

@@ -48,16 +48,15 @@ class ExistingClusterCheckTest {
   void aFailedLookupOrASilentNodeDoesNotHideACluster() {
     var lookups = new AtomicInteger();
     CompletionStage<Boolean> check =
-        run(
-            () -> {
-              if (lookups.incrementAndGet() == 1) {
-                throw CapstanException.of(Failure.UNAVAILABLE, "no such name");
-              }
-              if (lookups.get() == 3) {
-                peers.greets("h4:7400", Clusters.node(4), List.of(Clusters.node(4)));
-              }
-              return BOTH;
-            });
+        run(() -> {
+          if (lookups.incrementAndGet() == 1) {
+            throw CapstanException.of(Failure.UNAVAILABLE, "no such name");
+          }
+          if (lookups.get() == 3) {
+            peers.greets("h4:7400", Clusters.node(4), List.of(Clusters.node(4)));
+          }
+          return BOTH;
+        });
     assertEquals(Failure.INVALID_ARGUMENT, Await.failure(check).failure());
   }
 

@@ -35,31 +35,24 @@ class KeyspaceHoldsTest {
             alter("strong", it -> it.setFeedRetentionMillis(86_400_000)),
             cluster.begin("strong", TAGGED, ""),
             cluster.rename("strong", "renamed"),
-            command(
-                it ->
-                    it.getCreateIndexBuilder().setKeyspace("strong").setName("i").addFields("/a")),
-            command(
-                it ->
-                    it.getChangeShardsBuilder()
-                        .getPlanBuilder()
-                        .setEpoch(epoch)
-                        .addPin("strong")))) {
+            command(it ->
+                it.getCreateIndexBuilder().setKeyspace("strong").setName("i").addFields("/a")),
+            command(it ->
+                it.getChangeShardsBuilder().getPlanBuilder().setEpoch(epoch).addPin("strong")))) {
       cluster.assertRefused(OPERATION_UNSUPPORTED, "kv keyspace convert strong --cancel", change);
     }
     for (MetadataCommand change :
         List.of(
-            command(
-                it ->
-                    it.getChangeLoadBuilder()
-                        .setKeyspaceIncarnation(source)
-                        .getBeginBuilder()
-                        .setId(epoch + 1)),
-            command(
-                it ->
-                    it.getChangeShardsBuilder()
-                        .getPlanBuilder()
-                        .setEpoch(epoch)
-                        .addMigrationsBuilder()),
+            command(it ->
+                it.getChangeLoadBuilder()
+                    .setKeyspaceIncarnation(source)
+                    .getBeginBuilder()
+                    .setId(epoch + 1)),
+            command(it ->
+                it.getChangeShardsBuilder()
+                    .getPlanBuilder()
+                    .setEpoch(epoch)
+                    .addMigrationsBuilder()),
             replace("strong", other),
             replace("other", source))) {
       cluster.assertRefused(INVALID_ARGUMENT, "kv keyspace convert strong --cancel", change);
@@ -101,9 +94,8 @@ class KeyspaceHoldsTest {
     List<Integer> both = List.of(cluster.record().getSource(), cluster.record().getTarget());
 
     cluster.apply(
-        command(
-            it ->
-                it.getPurgeDeletedBuilder().addAllKeyspaceIncarnations(both).setThroughMillis(9)));
+        command(it ->
+            it.getPurgeDeletedBuilder().addAllKeyspaceIncarnations(both).setThroughMillis(9)));
 
     for (int keyspace : both) {
       assertEquals(0, cluster.view().purgedMillis(keyspace, 0));
@@ -123,11 +115,10 @@ class KeyspaceHoldsTest {
   }
 
   private static MetadataCommand replace(String name, int replacement) {
-    return command(
-        it ->
-            it.getReplaceKeyspacesBuilder()
-                .addReplacementsBuilder()
-                .setName(name)
-                .setReplacement(replacement));
+    return command(it ->
+        it.getReplaceKeyspacesBuilder()
+            .addReplacementsBuilder()
+            .setName(name)
+            .setReplacement(replacement));
   }
 }

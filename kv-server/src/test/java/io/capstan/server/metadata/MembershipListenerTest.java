@@ -18,13 +18,12 @@ class MembershipListenerTest {
     RuntimeException bug = new IllegalStateException("bug");
     List<Long> received = new ArrayList<>();
     List<Throwable> reported = new ArrayList<>();
-    view.listen(
-        state -> {
-          received.add(state.epoch());
-          if (state.epoch() == 2) {
-            throw bug;
-          }
-        });
+    view.listen(state -> {
+      received.add(state.epoch());
+      if (state.epoch() == 2) {
+        throw bug;
+      }
+    });
     Thread advancing =
         Threads.daemon(
             "test-advance",

@@ -244,13 +244,12 @@ class RegionPlanTest {
             "each-majority [n4] [eu, us]",
             "all [n1, n2, n3, n4] [eu, us]"),
         CriticalLosses.of(MovePlan.ofVoters(new RegionalCluster("eu eu eu us").state)).stream()
-            .map(
-                each ->
-                    each.getService()
-                        + " "
-                        + each.getCriticalNodesList()
-                        + " "
-                        + each.getCriticalRegionsList())
+            .map(each ->
+                each.getService()
+                    + " "
+                    + each.getCriticalNodesList()
+                    + " "
+                    + each.getCriticalRegionsList())
             .toList());
   }
 

@@ -102,12 +102,11 @@ public final class RegionalCluster {
 
   void advance(IntStream slices) {
     var advance = AdvanceSlices.newBuilder();
-    slices.forEach(
-        i ->
-            advance
-                .addSlicesBuilder()
-                .setSlice(i)
-                .setChangedEpoch(state.metadata().getSlices(i).getChangedEpoch()));
+    slices.forEach(i ->
+        advance
+            .addSlicesBuilder()
+            .setSlice(i)
+            .setChangedEpoch(state.metadata().getSlices(i).getChangedEpoch()));
     apply(MetadataCommand.newBuilder().setAdvanceSlices(advance).build());
   }
 
@@ -117,14 +116,12 @@ public final class RegionalCluster {
       assertTrue(step < 100, "the moves do not end");
       advance(IntStream.range(0, state.metadata().getSlicesCount()));
     }
-    edit(
-        metadata ->
-            GroupTransition.groups(metadata)
-                .forEach(
-                    group -> {
-                      List<String> voters = Topology.destination(group.build()).nodes();
-                      group.clearPlannedReplicas().clearReplicas().addAllReplicas(voters);
-                    }));
+    edit(metadata ->
+        GroupTransition.groups(metadata)
+            .forEach(group -> {
+              List<String> voters = Topology.destination(group.build()).nodes();
+              group.clearPlannedReplicas().clearReplicas().addAllReplicas(voters);
+            }));
   }
 
   /** Returns the counts, such as "eu=3 us=3?", where the question mark means filling. */

@@ -71,13 +71,12 @@ class ReplacementTransitionTest {
   private static MetadataCommand replace(Map<String, Integer> replacements) {
     var command = MetadataCommand.newBuilder();
     new TreeMap<>(replacements)
-        .forEach(
-            (name, incarnation) ->
-                command
-                    .getReplaceKeyspacesBuilder()
-                    .addReplacementsBuilder()
-                    .setName(name)
-                    .setReplacement(incarnation));
+        .forEach((name, incarnation) ->
+            command
+                .getReplaceKeyspacesBuilder()
+                .addReplacementsBuilder()
+                .setName(name)
+                .setReplacement(incarnation));
     return command.build();
   }
 

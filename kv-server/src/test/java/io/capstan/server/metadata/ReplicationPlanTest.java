@@ -114,17 +114,16 @@ class ReplicationPlanTest {
     MovePlan plan = MovePlan.ofReplication(state, 3, node -> !node.equals("n2"));
 
     plan.slices()
-        .forEach(
-            list -> {
-              assertEquals(3, list.nodes().size());
-              assertFalse(list.nodes().contains("n2"));
-              assertEquals(
-                  3,
-                  list.nodes().stream()
-                      .map(id -> state.node(id).orElseThrow().getZone())
-                      .distinct()
-                      .count());
-            });
+        .forEach(list -> {
+          assertEquals(3, list.nodes().size());
+          assertFalse(list.nodes().contains("n2"));
+          assertEquals(
+              3,
+              list.nodes().stream()
+                  .map(id -> state.node(id).orElseThrow().getZone())
+                  .distinct()
+                  .count());
+        });
   }
 
   @Test
@@ -226,10 +225,9 @@ class ReplicationPlanTest {
             .setReplication(replication)
             .setFormat(Feature.CLUSTER_FORMAT.format());
     IntStream.rangeClosed(1, 6)
-        .forEach(
-            i ->
-                bootstrap.addNodes(
-                    Clusters.node(i).toBuilder().setZone("z" + i % 3).setDuty(Duty.DUTY_HOLDS)));
+        .forEach(i ->
+            bootstrap.addNodes(
+                Clusters.node(i).toBuilder().setZone("z" + i % 3).setDuty(Duty.DUTY_HOLDS)));
     ClusterMetadata all =
         MetadataTransition.apply(ClusterMetadata.getDefaultInstance(), command.build())
             .getMetadata();

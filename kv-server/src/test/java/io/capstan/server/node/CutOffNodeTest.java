@@ -30,11 +30,10 @@ class CutOffNodeTest {
           "both links are measured",
           () ->
               links(eu).stream()
-                      .filter(
-                          link ->
-                              link.getRoundTripMicros() > 0
-                                  && link.getSentBytes() > 0
-                                  && link.getReceivedBytes() > 0)
+                      .filter(link ->
+                          link.getRoundTripMicros() > 0
+                              && link.getSentBytes() > 0
+                              && link.getReceivedBytes() > 0)
                       .count()
                   == 2);
       String metrics = eu.page("/metrics").body();

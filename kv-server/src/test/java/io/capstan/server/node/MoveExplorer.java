@@ -145,14 +145,13 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
           .setRaftAddress(node.spec.raftAddress());
     }
     propose(MetadataCommand.newBuilder().setBootstrap(bootstrap));
-    network.drop(
-        message ->
-            !this.fixed
-                && message.kind() == Kind.VOTE
-                && node(message.to())
-                    .group()
-                    .filter(voter -> PlainRatis.ignoresCandidate(voter, message.from()))
-                    .isPresent());
+    network.drop(message ->
+        !this.fixed
+            && message.kind() == Kind.VOTE
+            && node(message.to())
+                .group()
+                .filter(voter -> PlainRatis.ignoresCandidate(voter, message.from()))
+                .isPresent());
     network.onConfiguration(this::configurationSent);
     startAll();
     Await.until("the shard serves", () -> !log.acknowledged().isEmpty());
@@ -379,14 +378,13 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   void stop(String id, boolean restart) {
     node(id).crash();
     var unused =
-        restarts.submit(
-            () -> {
-              node(id).stop();
-              if (restart) {
-                node(id).start();
-              }
-              return id;
-            });
+        restarts.submit(() -> {
+          node(id).stop();
+          if (restart) {
+            node(id).start();
+          }
+          return id;
+        });
   }
 
   private void startAll() throws IOException {
@@ -439,11 +437,10 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
             .orElseThrow();
     return committed.isQuorum(up)
         && sent.stream()
-            .filter(
-                each ->
-                    each.index() > committed.index()
-                        && each.term() >= committed.term()
-                        && log.termAt(each.index()) < 0)
+            .filter(each ->
+                each.index() > committed.index()
+                    && each.term() >= committed.term()
+                    && log.termAt(each.index()) < 0)
             .allMatch(each -> each.isQuorum(up));
   }
 
@@ -454,10 +451,8 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
         () ->
             shard().getPlannedReplicasCount() + shard().getNextReplicasCount() == 0
                 && nodes.values().stream()
-                    .allMatch(
-                        node ->
-                            shard().getReplicasList().contains(node.id())
-                                || node.group().isEmpty()));
+                    .allMatch(node ->
+                        shard().getReplicasList().contains(node.id()) || node.group().isEmpty()));
   }
 
   void checkWritesSurvive() {
@@ -467,10 +462,8 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
         Await.LONGEST,
         () ->
             shard().getReplicasList().stream()
-                .allMatch(
-                    id ->
-                        Set.copyOf(node(id).replica.snapshot().payloads())
-                            .containsAll(acknowledged)));
+                .allMatch(id ->
+                    Set.copyOf(node(id).replica.snapshot().payloads()).containsAll(acknowledged)));
   }
 
   private void require(Property property, Duration limit, BooleanSupplier holds) {

@@ -66,16 +66,15 @@ class MovedNodesTest {
       Await.until(
           "n" + number + " knows all addresses",
           () ->
-              isAnswered(
-                  () ->
-                      asked
-                          .admin()
-                          .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
-                          .getNodesList()
-                          .stream()
-                          .map(Node::getAddress)
-                          .toList()
-                          .equals(expected)));
+              isAnswered(() ->
+                  asked
+                      .admin()
+                      .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
+                      .getNodesList()
+                      .stream()
+                      .map(Node::getAddress)
+                      .toList()
+                      .equals(expected)));
     }
   }
 

@@ -315,11 +315,10 @@ class NodeTest {
   private static void assertLine(String page, String start, String within, String end) {
     assertTrue(
         page.lines()
-            .anyMatch(
-                line ->
-                    line.startsWith(start)
-                        && line.contains(within)
-                        && (line.endsWith(end) || line.endsWith(end + ".0"))),
+            .anyMatch(line ->
+                line.startsWith(start)
+                    && line.contains(within)
+                    && (line.endsWith(end) || line.endsWith(end + ".0"))),
         () -> "no " + start + " with " + within + " and" + end + " in\n" + page);
   }
 

@@ -79,9 +79,8 @@ class RequestStagesTest {
             nextSyncNanos.set(300_000_000);
             var unused = node.data().put(putRequest(header("strong")));
             return slowRequests(node).stream()
-                .anyMatch(
-                    slow ->
-                        stage(slow.getStagesList(), Stage.STAGE_LOG_SYNC).getMicros() >= 300_000);
+                .anyMatch(slow ->
+                    stage(slow.getStagesList(), Stage.STAGE_LOG_SYNC).getMicros() >= 300_000);
           });
     }
   }
@@ -113,9 +112,8 @@ class RequestStagesTest {
             IntStream.rangeClosed(1, 3)
                 .mapToObj(node -> cluster.data(node).get(read).getHeader().getReceipt())
                 .filter(Receipt::getByLeader)
-                .anyMatch(
-                    receipt ->
-                        replicationIncludes(receipt, others(receipt.getReplicasList(), receipt))));
+                .anyMatch(receipt ->
+                    replicationIncludes(receipt, others(receipt.getReplicasList(), receipt))));
   }
 
   private static boolean replicationIncludes(Receipt receipt, Set<String> nodes) {

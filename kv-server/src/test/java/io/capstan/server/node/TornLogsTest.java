@@ -48,11 +48,10 @@ class TornLogsTest {
       assertTrue(reason.contains("metadata") && reason.contains("log was lost"), reason);
       nodes.start(1, 3);
       nodes.awaitReady(1, 2, 3);
-      atLeader(
-          number -> {
-            assertEquals("v", NodeTest.get(nodes.data(number), "k").getValue().toStringUtf8());
-            return true;
-          });
+      atLeader(number -> {
+        assertEquals("v", NodeTest.get(nodes.data(number), "k").getValue().toStringUtf8());
+        return true;
+      });
     }
   }
 

@@ -37,15 +37,14 @@ final class LoopTasksTest {
           Flushes.soon(flush);
         };
 
-    loop.inIteration(
-        () ->
-            LoopTasks.offer(1, task)
-                && LoopTasks.offer(
-                    1,
-                    () -> {
-                      throw new IllegalStateException("expected by the test");
-                    })
-                && LoopTasks.offer(1, task));
+    loop.inIteration(() ->
+        LoopTasks.offer(1, task)
+            && LoopTasks.offer(
+                1,
+                () -> {
+                  throw new IllegalStateException("expected by the test");
+                })
+            && LoopTasks.offer(1, task));
 
     assertEquals(List.of("task", "task", "flush"), events);
   }
@@ -63,10 +62,8 @@ final class LoopTasksTest {
   void aTaskThatAFlushOffersRuns() throws Exception {
     CompletableFuture<Boolean> ran = new CompletableFuture<>();
 
-    loop.inIteration(
-        () ->
-            LoopTasks.offer(
-                1, () -> Flushes.soon(() -> LoopTasks.offer(1, () -> ran.complete(true)))));
+    loop.inIteration(() ->
+        LoopTasks.offer(1, () -> Flushes.soon(() -> LoopTasks.offer(1, () -> ran.complete(true)))));
 
     assertTrue(ran.get(1, TimeUnit.MINUTES));
   }

@@ -183,9 +183,8 @@ class GrpcPeerClientTest {
               "INFO " + address + " is reachable again"),
           log.list.stream()
               .map(event -> event.getLevel() + " " + event.getFormattedMessage())
-              .map(
-                  line ->
-                      line.replace("The node at ", "").replaceAll(" reachable: .*", " reachable"))
+              .map(line ->
+                  line.replace("The node at ", "").replaceAll(" reachable: .*", " reachable"))
               .toList());
     } finally {
       logger.detachAppender(log);

@@ -55,15 +55,14 @@ public final class OpenTelemetryListener implements RequestListener {
 
     @Override
     public void ended(Optional<Throwable> failure) {
-      failure.ifPresent(
-          thrown -> {
-            span.setStatus(StatusCode.ERROR, String.valueOf(thrown.getMessage()));
-            span.setAttribute(
-                "error.type",
-                thrown instanceof CapstanException failed
-                    ? failed.failure().name()
-                    : thrown.getClass().getName());
-          });
+      failure.ifPresent(thrown -> {
+        span.setStatus(StatusCode.ERROR, String.valueOf(thrown.getMessage()));
+        span.setAttribute(
+            "error.type",
+            thrown instanceof CapstanException failed
+                ? failed.failure().name()
+                : thrown.getClass().getName());
+      });
       span.end();
     }
   }

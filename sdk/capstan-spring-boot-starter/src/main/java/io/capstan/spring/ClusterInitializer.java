@@ -45,12 +45,11 @@ final class ClusterInitializer implements BeanPostProcessor {
   private boolean isPrimary(String name) {
     List<String> candidates =
         Stream.of(beans.getBeanNamesForType(Capstan.class, true, false))
-            .filter(
-                each ->
-                    !(beans.containsBeanDefinition(each)
-                            && beans.getBeanDefinition(each)
-                                instanceof AbstractBeanDefinition definition)
-                        || definition.isDefaultCandidate())
+            .filter(each ->
+                !(beans.containsBeanDefinition(each)
+                        && beans.getBeanDefinition(each)
+                            instanceof AbstractBeanDefinition definition)
+                    || definition.isDefaultCandidate())
             .toList();
     return candidates.contains(name)
         && (candidates.size() == 1 || beans.getMergedBeanDefinition(name).isPrimary());

@@ -54,14 +54,13 @@ record KnownProperties(Map<ConfigurationPropertyName, String> types) {
   boolean contains(ConfigurationPropertyName name, boolean variable) {
     return types.keySet().stream()
         .filter(known -> types.keySet().stream().noneMatch(known::isAncestorOf))
-        .anyMatch(
-            known -> {
-              boolean hasElements = types.getOrDefault(known, "").matches(".*(<|\\[]).*");
-              return variable
-                  ? letters(name).equals(letters(known))
-                      || (hasElements && letters(name).startsWith(letters(known)))
-                  : known.equals(name) || (hasElements && known.isAncestorOf(name));
-            });
+        .anyMatch(known -> {
+          boolean hasElements = types.getOrDefault(known, "").matches(".*(<|\\[]).*");
+          return variable
+              ? letters(name).equals(letters(known))
+                  || (hasElements && letters(name).startsWith(letters(known)))
+              : known.equals(name) || (hasElements && known.isAncestorOf(name));
+        });
   }
 
   private static String letters(ConfigurationPropertyName name) {

@@ -91,16 +91,15 @@ class CacheLivenessTest {
       Cache cache = cache(instance, "loop");
       var release = new CompletableFuture<Boolean>();
       network.beforeEachRequest(release::join);
-      onLoop(
-          () -> {
-            cache.put("cleared", 1);
-            cache.clear();
-            cache.put("evicted", 1);
-            cache.evict("evicted");
-            for (int i = 1; i <= 50; i++) {
-              cache.put("written", i);
-            }
-          });
+      onLoop(() -> {
+        cache.put("cleared", 1);
+        cache.clear();
+        cache.put("evicted", 1);
+        cache.evict("evicted");
+        for (int i = 1; i <= 50; i++) {
+          cache.put("written", i);
+        }
+      });
       CompletableFuture<?> read = requireNonNull(cache.retrieve("written"));
       release.complete(true);
       assertEquals(50, ((Cache.ValueWrapper) read.join()).get());

@@ -159,27 +159,26 @@ class CacheTest {
   @Test
   void eachCacheHasItsTtlAndMeters() {
     Map.of("shortLived", 20, "other", 60)
-        .forEach(
-            (name, minutes) -> {
-              Instant before = Instant.now().minusSeconds(1);
-              cache(name).put("k", 1);
-              Instant written =
-                  rows.entry('"' + name + "\":\"k\"")
-                      .orElseThrow()
-                      .expiresAt()
-                      .orElseThrow()
-                      .minus(Duration.ofMinutes(minutes));
-              assertTrue(written.isAfter(before) && written.isBefore(Instant.now().plusSeconds(1)));
-              cache(name).get("k");
-              assertEquals(
-                  1,
-                  FIRST
-                      .getBean(MeterRegistry.class)
-                      .get("cache.gets")
-                      .tags("cache", name, "result", "hit")
-                      .functionCounter()
-                      .count());
-            });
+        .forEach((name, minutes) -> {
+          Instant before = Instant.now().minusSeconds(1);
+          cache(name).put("k", 1);
+          Instant written =
+              rows.entry('"' + name + "\":\"k\"")
+                  .orElseThrow()
+                  .expiresAt()
+                  .orElseThrow()
+                  .minus(Duration.ofMinutes(minutes));
+          assertTrue(written.isAfter(before) && written.isBefore(Instant.now().plusSeconds(1)));
+          cache(name).get("k");
+          assertEquals(
+              1,
+              FIRST
+                  .getBean(MeterRegistry.class)
+                  .get("cache.gets")
+                  .tags("cache", name, "result", "hit")
+                  .functionCounter()
+                  .count());
+        });
   }
 
   private static Cache cache(String name) {

@@ -112,14 +112,13 @@ class SessionRepositoryTest {
                 Applications.CLUSTER,
                 "--capstan.seeds=" + forwarder.address(),
                 "--capstan.seeds-only=true")) {
-      forwarder.beforeEachRequest(
-          () -> {
-            Session busy = second.findById(id);
-            if (busy != null) {
-              busy.setAttribute("writes", writes.incrementAndGet());
-              second.save(busy);
-            }
-          });
+      forwarder.beforeEachRequest(() -> {
+        Session busy = second.findById(id);
+        if (busy != null) {
+          busy.setAttribute("writes", writes.incrementAndGet());
+          second.save(busy);
+        }
+      });
       repository(instance).deleteById(id);
     }
     assertTrue(writes.get() > 0);

@@ -76,17 +76,15 @@ class SessionTokenFilterTest {
             "TOKEN_MALFORMED",
             ofAnotherCluster(valid),
             "TOKEN_FOREIGN")
-        .forEach(
-            (token, reason) -> {
-              browser.cookies.put("CAPSTAN_SESSION.r", token);
-              var response = browser.post(FIRST, "/token");
-              assertEquals(valid, response.body());
-              assertEquals(List.of(reason), response.headers().allValues(HEADER + "-Rejected"));
-              assertEquals(
-                  List.of(),
-                  browser.get(FIRST, "/token").headers().allValues(HEADER + "-Rejected"));
-              assertEquals(200, new Browser().get(FIRST, "/write", HEADER, token).statusCode());
-            });
+        .forEach((token, reason) -> {
+          browser.cookies.put("CAPSTAN_SESSION.r", token);
+          var response = browser.post(FIRST, "/token");
+          assertEquals(valid, response.body());
+          assertEquals(List.of(reason), response.headers().allValues(HEADER + "-Rejected"));
+          assertEquals(
+              List.of(), browser.get(FIRST, "/token").headers().allValues(HEADER + "-Rejected"));
+          assertEquals(200, new Browser().get(FIRST, "/write", HEADER, token).statusCode());
+        });
   }
 
   @Test

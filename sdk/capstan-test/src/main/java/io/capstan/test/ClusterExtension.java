@@ -92,10 +92,8 @@ final class ClusterExtension
 
   private static CapstanCluster annotation(ExtensionContext context) {
     return Stream.iterate(context, each -> each.getParent().orElseThrow())
-        .flatMap(
-            each ->
-                AnnotationSupport.findAnnotation(each.getTestClass(), CapstanCluster.class)
-                    .stream())
+        .flatMap(each ->
+            AnnotationSupport.findAnnotation(each.getTestClass(), CapstanCluster.class).stream())
         .findFirst()
         .orElseThrow();
   }

@@ -77,14 +77,13 @@ class ConsumerFaultsIT {
     return client
         .consumer("lists", client.keyspace("counters"))
         .instanceTimeout(Duration.ofSeconds(4))
-        .transact(
-            (tx, event) -> {
-              active.add(node);
-              tx.put(
-                  effects,
-                  event.key(),
-                  tx.get(effects, event.key()).orElse("") + event.value().orElseThrow() + " ");
-            });
+        .transact((tx, event) -> {
+          active.add(node);
+          tx.put(
+              effects,
+              event.key(),
+              tx.get(effects, event.key()).orElse("") + event.value().orElseThrow() + " ");
+        });
   }
 
   /** Writes during and after a step, and waits for the effects, which may need a takeover. */

@@ -250,12 +250,11 @@ public final class CapstanDb extends DB {
   private static Map<String, ByteIterator> select(byte[] row, @Nullable Set<String> wanted) {
     Map<String, ByteIterator> selected = new HashMap<>();
     Fields.decode(row)
-        .forEach(
-            (name, value) -> {
-              if (wanted == null || wanted.contains(name)) {
-                selected.put(name, new ByteArrayByteIterator(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (wanted == null || wanted.contains(name)) {
+            selected.put(name, new ByteArrayByteIterator(value));
+          }
+        });
     return selected;
   }
 }

@@ -14,11 +14,10 @@ final class Fields {
 
   static byte[] encode(Map<String, byte[]> fields) {
     List<byte[]> parts = new ArrayList<>();
-    fields.forEach(
-        (name, value) -> {
-          parts.add(name.getBytes(UTF_8));
-          parts.add(value);
-        });
+    fields.forEach((name, value) -> {
+      parts.add(name.getBytes(UTF_8));
+      parts.add(value);
+    });
     ByteBuffer out =
         ByteBuffer.allocate(
             parts.stream().mapToInt(lengthPrefixed -> Integer.BYTES + lengthPrefixed.length).sum());

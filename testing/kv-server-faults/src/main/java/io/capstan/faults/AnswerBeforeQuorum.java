@@ -50,13 +50,12 @@ public final class AnswerBeforeQuorum implements BrokenMode {
       public CompletionStage<WriteResult> write(
           ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
         return super.write(key, row, QuorumRule.of(needed.replicas(), 1), deadlineNanos)
-            .thenApply(
-                done ->
-                    new WriteResult(
-                        Set.copyOf(needed.completion(node -> false, node -> true)),
-                        done.hinted(),
-                        done.superseded(),
-                        done.existed()));
+            .thenApply(done ->
+                new WriteResult(
+                    Set.copyOf(needed.completion(node -> false, node -> true)),
+                    done.hinted(),
+                    done.superseded(),
+                    done.existed()));
       }
     };
   }

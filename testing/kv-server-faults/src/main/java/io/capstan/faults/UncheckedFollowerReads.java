@@ -29,11 +29,10 @@ public final class UncheckedFollowerReads implements BrokenMode {
           @Override
           public CompletionStage<ReadPoint> followerReadPoint(long deadlineNanos, int keyspace) {
             return readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos, keyspace)
-                .thenCompose(
-                    local ->
-                        local.byLeader()
-                            ? super.followerReadPoint(deadlineNanos, keyspace)
-                            : CompletableFuture.completedFuture(labeledStrong(local)));
+                .thenCompose(local ->
+                    local.byLeader()
+                        ? super.followerReadPoint(deadlineNanos, keyspace)
+                        : CompletableFuture.completedFuture(labeledStrong(local)));
           }
         };
     return new ShardReplica(own.shard(), log, own.rows());

@@ -92,11 +92,10 @@ final class ConversionFaultsTest {
     List<ConversionCall> sent = new ArrayList<>();
     MemberCalls members =
         new MetadataOnlyFreeze()
-            .memberCalls(
-                (member, call, timeout) -> {
-                  sent.add(call);
-                  return new CompletableFuture<>();
-                });
+            .memberCalls((member, call, timeout) -> {
+              sent.add(call);
+              return new CompletableFuture<>();
+            });
     ConversionCall drain = ConversionCall.newBuilder().setDrain(true).build();
     ConversionCall wait =
         ConversionCall.newBuilder().setAwaitApplied(AppliedEntries.getDefaultInstance()).build();

@@ -66,11 +66,10 @@ class TransactionFaultsTest {
     List<Command> sent = new ArrayList<>();
     ShardCalls calls =
         new TornSnapshots()
-            .transactionCalls(
-                (shard, command, deadline) -> {
-                  sent.add(command);
-                  return new CompletableFuture<>();
-                });
+            .transactionCalls((shard, command, deadline) -> {
+              sent.add(command);
+              return new CompletableFuture<>();
+            });
     Command.Builder open = Command.newBuilder();
     open.getSnapshotBuilder().getOpenBuilder().setPauseMillis(1);
     open.getSnapshotBuilder().getDecisionsBuilder().addCommitsBuilder();

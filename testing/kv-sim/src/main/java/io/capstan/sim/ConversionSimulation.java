@@ -43,16 +43,14 @@ final class ConversionSimulation implements Simulation {
   private void add(ConversionOutcome outcome) {
     outcome
         .counts()
-        .forEach(
-            (event, times) -> {
-              totals.merge(event, times, Long::sum);
-              seeds.merge(event, 1L, Long::sum);
-            });
+        .forEach((event, times) -> {
+          totals.merge(event, times, Long::sum);
+          seeds.merge(event, 1L, Long::sum);
+        });
     outcome
         .interruptions()
-        .forEach(
-            (step, faults) ->
-                faults.forEach(fault -> interrupted.merge(List.of(step, fault), 1L, Long::sum)));
+        .forEach((step, faults) ->
+            faults.forEach(fault -> interrupted.merge(List.of(step, fault), 1L, Long::sum)));
   }
 
   @Override
@@ -105,9 +103,8 @@ final class ConversionSimulation implements Simulation {
         "counts",
         fields ->
             Stream.of(Occurrence.values())
-                .forEach(
-                    event ->
-                        fields.field(field(event), totals.getOrDefault(event, 0L).longValue())));
+                .forEach(event ->
+                    fields.field(field(event), totals.getOrDefault(event, 0L).longValue())));
     for (ConversionStep step : ConversionStep.values()) {
       json.object(
           field(step),

@@ -261,15 +261,14 @@ final class CrdtClient {
     }
     judge
         .nextAddition(step.key())
-        .ifPresent(
-            addition -> {
-              if (isRelease2 || step.choice() % 4 == 1) {
-                requestIds.add(addition);
-                countOnce(step, crdt, addition);
-              } else {
-                contribute(step, crdt, addition);
-              }
-            });
+        .ifPresent(addition -> {
+          if (isRelease2 || step.choice() % 4 == 1) {
+            requestIds.add(addition);
+            countOnce(step, crdt, addition);
+          } else {
+            contribute(step, crdt, addition);
+          }
+        });
   }
 
   private void countOnce(Step.Crdt step, CrdtKey crdt, long addition) {

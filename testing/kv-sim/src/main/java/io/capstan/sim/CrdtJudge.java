@@ -108,32 +108,30 @@ final class CrdtJudge {
   /** Checks the final state on the replicas' disks. */
   void atEnd() {
     unfinished().ifPresent(why -> cluster.judge().violated(why + " after all faults were healed"));
-    models.forEach(
-        (key, model) -> {
-          CrdtKey crdt = cluster.formation().crdt(key);
-          RowPage rows = new RowPage(replicas(key).get(0), null);
-          PartView view =
-              new PartView(
-                  crdt,
-                  rows.rows().stream()
-                      .map(RowPage.Entry::row)
-                      .filter(Row::isCrdt)
-                      .findFirst()
-                      .orElse(null));
-          List<Part> parts = view.parts(PartPages.parts(rows), part -> true);
-          Set<Long> found =
-              crdt.isCounter()
-                  ? additions(
-                      key, parts.stream().mapToLong(part -> part.amount().longValue()).sum())
-                  : parts.stream().map(part -> part.key().id()).collect(Collectors.toSet());
-          CrdtModel.Known floor = model.settledIn(scope -> true);
-          check(
-              "at the end",
-              key,
-              plan.mayLoseUnsettled() ? floor : floor.add(model.acknowledged()),
-              found);
-          checkSize(key, model, view.state());
-        });
+    models.forEach((key, model) -> {
+      CrdtKey crdt = cluster.formation().crdt(key);
+      RowPage rows = new RowPage(replicas(key).get(0), null);
+      PartView view =
+          new PartView(
+              crdt,
+              rows.rows().stream()
+                  .map(RowPage.Entry::row)
+                  .filter(Row::isCrdt)
+                  .findFirst()
+                  .orElse(null));
+      List<Part> parts = view.parts(PartPages.parts(rows), part -> true);
+      Set<Long> found =
+          crdt.isCounter()
+              ? additions(key, parts.stream().mapToLong(part -> part.amount().longValue()).sum())
+              : parts.stream().map(part -> part.key().id()).collect(Collectors.toSet());
+      CrdtModel.Known floor = model.settledIn(scope -> true);
+      check(
+          "at the end",
+          key,
+          plan.mayLoseUnsettled() ? floor : floor.add(model.acknowledged()),
+          found);
+      checkSize(key, model, view.state());
+    });
   }
 
   /** Checks that removed ids cost a range per writer and per gap, not one per update. */

@@ -57,15 +57,14 @@ final class EndState {
           "slices have not reached their planned replicas: " + placed().metadata().getSlicesList());
     }
     keys()
-        .forEach(
-            key -> {
-              if (!leftBehind(key).isEmpty()) {
-                judge.violated(
-                    "key %d is still at %s, which no longer holds its slice"
-                        .formatted(key, leftBehind(key)));
-              }
-              judge.atEnd(key, rows(key));
-            });
+        .forEach(key -> {
+          if (!leftBehind(key).isEmpty()) {
+            judge.violated(
+                "key %d is still at %s, which no longer holds its slice"
+                    .formatted(key, leftBehind(key)));
+          }
+          judge.atEnd(key, rows(key));
+        });
   }
 
   private boolean hasExpectedIndexes(SimulatedNode node) {

@@ -76,10 +76,9 @@ final class Judge {
   /** Returns true if tombstone GC may have removed the key despite an acknowledged write. */
   private boolean mayBePurged(int key, Stamp least) {
     return ofKey(key).stream()
-        .anyMatch(
-            write ->
-                write.stamp().compareTo(written(least)) >= 0
-                    && write.mayBeGone(purgedMillis.applyAsLong(key)));
+        .anyMatch(write ->
+            write.stamp().compareTo(written(least)) >= 0
+                && write.mayBeGone(purgedMillis.applyAsLong(key)));
   }
 
   /** Returns true if an expiry mark may have replaced the value with this stamp. */
@@ -210,11 +209,10 @@ final class Judge {
       return;
     }
     wrong(read, floor, clock, isUndone(version) ? null : version, value)
-        .ifPresent(
-            what ->
-                violated(
-                    "%s read key %d at %s, quorum %s: %s"
-                        .formatted(who, read.key(), read.level(), read.quorum(), what)));
+        .ifPresent(what ->
+            violated(
+                "%s read key %d at %s, quorum %s: %s"
+                    .formatted(who, read.key(), read.level(), read.quorum(), what)));
   }
 
   private Optional<String> wrong(
@@ -327,12 +325,11 @@ final class Judge {
 
   private static String described(Map<String, Optional<Row>> rows) {
     StringBuilder text = new StringBuilder();
-    rows.forEach(
-        (node, row) ->
-            text.append(node)
-                .append(' ')
-                .append(row.map(found -> LastWriteWins.stamp(found).toString()).orElse("nothing"))
-                .append(' '));
+    rows.forEach((node, row) ->
+        text.append(node)
+            .append(' ')
+            .append(row.map(found -> LastWriteWins.stamp(found).toString()).orElse("nothing"))
+            .append(' '));
     return text.toString().strip();
   }
 }

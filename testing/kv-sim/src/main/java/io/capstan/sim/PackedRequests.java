@@ -83,19 +83,18 @@ final class PackedRequests {
             Comparator.comparingInt(each -> each.positions().get(each.positions().size() - 1)));
     return subpack
         .start()
-        .thenCompose(
-            packed -> {
-              GetResult result = packed.result(subpack.positions().size() - 1);
-              if (result == null) {
-                return singly.get();
-              }
-              ByteString key = get.operation().getGet().getKey();
-              GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
-              return completedFuture(
-                  new OperationResponse(
-                      unpacked(packed.header(), key, result.getVersion()),
-                      io.capstan.v1.Outcome.newBuilder().setGet(visible).build()));
-            });
+        .thenCompose(packed -> {
+          GetResult result = packed.result(subpack.positions().size() - 1);
+          if (result == null) {
+            return singly.get();
+          }
+          ByteString key = get.operation().getGet().getKey();
+          GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
+          return completedFuture(
+              new OperationResponse(
+                  unpacked(packed.header(), key, result.getVersion()),
+                  io.capstan.v1.Outcome.newBuilder().setGet(visible).build()));
+        });
   }
 
   /** Packs the put twice, which is idempotent, so that replicas receive several rows at once. */
@@ -110,15 +109,14 @@ final class PackedRequests {
       puts.addIds(id).addKeys(put.getKey()).addValues(put.getValue()).addStamps(stamp);
     }
     return node.putPacked(request, puts.build())
-        .thenCompose(
-            packed -> {
-              if (packed instanceof Answered answered) {
-                return completedFuture(unpacked(answered, put.getKey(), stamp));
-              }
-              return packed == Deferred.SENT
-                  ? singly.get().thenApply(OperationResponse::afterEarlierAttempt)
-                  : singly.get();
-            });
+        .thenCompose(packed -> {
+          if (packed instanceof Answered answered) {
+            return completedFuture(unpacked(answered, put.getKey(), stamp));
+          }
+          return packed == Deferred.SENT
+              ? singly.get().thenApply(OperationResponse::afterEarlierAttempt)
+              : singly.get();
+        });
   }
 
   private static OperationResponse unpacked(Answered packed, ByteString key, ByteString stamp) {

@@ -235,14 +235,10 @@ final class SimulatedClient {
   private Operation operation(Step.Write step, Optional<ByteString> value) {
     ByteString key = cluster.formation().key(step.key());
     return value
-        .map(
-            bytes ->
-                Operation.newBuilder()
-                    .setPut(
-                        Put.newBuilder()
-                            .setKey(key)
-                            .setValue(bytes)
-                            .setTtlMillis(step.ttlMillis())))
+        .map(bytes ->
+            Operation.newBuilder()
+                .setPut(
+                    Put.newBuilder().setKey(key).setValue(bytes).setTtlMillis(step.ttlMillis())))
         .orElseGet(() -> Operation.newBuilder().setDelete(Delete.newBuilder().setKey(key)))
         .build();
   }

@@ -29,13 +29,12 @@ record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage
       Futures.reportFailure(
           epochOf
               .apply(member.getId())
-              .thenAccept(
-                  epoch -> {
-                    epochs.put(member.getId(), epoch);
-                    if (epochs.size() == members.size()) {
-                      answers.complete(epochs);
-                    }
-                  }));
+              .thenAccept(epoch -> {
+                epochs.put(member.getId(), epoch);
+                if (epochs.size() == members.size()) {
+                  answers.complete(epochs);
+                }
+              }));
     }
     var unused =
         asking.schedule(

@@ -157,11 +157,10 @@ final class SimulatedMetadata {
               ADDRESS,
               node,
               () ->
-                  process.run(
-                      () -> {
-                        cluster.node(node).know(latest);
-                        delivered.complete(null);
-                      }));
+                  process.run(() -> {
+                    cluster.node(node).know(latest);
+                    delivered.complete(null);
+                  }));
         });
     return delivered;
   }
@@ -206,11 +205,10 @@ final class SimulatedMetadata {
         .after(
             ANSWER_NANOS,
             () ->
-                process.run(
-                    () ->
-                        answer.completeExceptionally(
-                            CapstanException.of(
-                                Failure.OUTCOME_UNKNOWN, "the metadata group does not respond"))));
+                process.run(() ->
+                    answer.completeExceptionally(
+                        CapstanException.of(
+                            Failure.OUTCOME_UNKNOWN, "the metadata group does not respond"))));
     return answer;
   }
 

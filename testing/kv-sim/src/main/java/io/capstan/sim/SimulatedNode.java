@@ -301,33 +301,28 @@ final class SimulatedNode {
 
   /** Executes a client request, and packs every other get or put. Does nothing while down. */
   void execute(OperationRequest request, Consumer<OperationResponse> answer) {
-    inProcess(
-        (on, target) -> {
-          boolean packs = PackedRequests.isPossible(request) && packable++ % 2 == 0;
-          var done = packs ? packed.execute(target, request, on) : target.execute(request);
-          Futures.reportFailure(done.thenAccept(response -> on.run(() -> answer.accept(response))));
-        });
+    inProcess((on, target) -> {
+      boolean packs = PackedRequests.isPossible(request) && packable++ % 2 == 0;
+      var done = packs ? packed.execute(target, request, on) : target.execute(request);
+      Futures.reportFailure(done.thenAccept(response -> on.run(() -> answer.accept(response))));
+    });
   }
 
   /** Executes a request from another node. */
   void answer(ReplicaRequest request, Consumer<ReplicaAnswer> answer) {
-    inProcess(
-        (on, target) -> {
-          boolean isStale = hasStalePlacement(request);
-          Futures.reportFailure(
-              target
-                  .answer(request)
-                  .thenAccept(
-                      done -> {
-                        if (isStale && !done.hasError()) {
-                          cluster
-                              .judge()
-                              .violated(id + " served a request with a stale placement epoch");
-                        }
-                        requireDurable(request, done);
-                        on.run(() -> answer.accept(done));
-                      }));
-        });
+    inProcess((on, target) -> {
+      boolean isStale = hasStalePlacement(request);
+      Futures.reportFailure(
+          target
+              .answer(request)
+              .thenAccept(done -> {
+                if (isStale && !done.hasError()) {
+                  cluster.judge().violated(id + " served a request with a stale placement epoch");
+                }
+                requireDurable(request, done);
+                on.run(() -> answer.accept(done));
+              }));
+    });
   }
 
   /** Checks that the rows which a response acknowledges or returns would survive a crash. */

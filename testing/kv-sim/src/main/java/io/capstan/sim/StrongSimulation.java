@@ -81,8 +81,7 @@ final class StrongSimulation implements Simulation {
         "counts",
         fields ->
             Stream.of(Count.values())
-                .forEach(
-                    event ->
-                        fields.field(event.field(), totals.getOrDefault(event, 0L).longValue())));
+                .forEach(event ->
+                    fields.field(event.field(), totals.getOrDefault(event, 0L).longValue())));
   }
 }

@@ -89,11 +89,10 @@ abstract class AlteredRows implements RowStore {
 
     private static boolean isMerging() {
       return StackWalker.getInstance()
-          .walk(
-              frames ->
-                  frames
-                      .limit(3)
-                      .anyMatch(frame -> frame.getClassName().endsWith(".ReadAhead$Lookups")));
+          .walk(frames ->
+              frames
+                  .limit(3)
+                  .anyMatch(frame -> frame.getClassName().endsWith(".ReadAhead$Lookups")));
     }
 
     @Override

@@ -291,14 +291,13 @@ enum PlantedBug {
     public CompletionStage<WriteResult> write(
         ReplicaKey key, Row row, QuorumRule needed, long deadlineNanos) {
       return super.write(key, row, QuorumRule.of(needed.replicas(), 1), deadlineNanos)
-          .thenCompose(
-              done -> {
-                Set<String> counted = both(done.stored(), done.hinted());
-                return !needed.isMetBy(counted::contains)
-                    ? super.write(key, row, needed, deadlineNanos)
-                    : CompletableFuture.completedFuture(
-                        new WriteResult(counted, done.hinted(), done.superseded(), done.existed()));
-              });
+          .thenCompose(done -> {
+            Set<String> counted = both(done.stored(), done.hinted());
+            return !needed.isMetBy(counted::contains)
+                ? super.write(key, row, needed, deadlineNanos)
+                : CompletableFuture.completedFuture(
+                    new WriteResult(counted, done.hinted(), done.superseded(), done.existed()));
+          });
     }
   }
 
@@ -319,11 +318,10 @@ enum PlantedBug {
       for (String node : nodes.subList(1, nodes.size())) {
         all = all.thenCombine(one(key, node, deadlineNanos), RepairSkipped::merged);
       }
-      return all.thenCompose(
-          found ->
-              floor.isMetBy(found.row().orElse(null), nodes.size() == needed.replicas().size())
-                  ? CompletableFuture.completedFuture(found)
-                  : super.read(key, needed, settled, floor, deadlineNanos));
+      return all.thenCompose(found ->
+          floor.isMetBy(found.row().orElse(null), nodes.size() == needed.replicas().size())
+              ? CompletableFuture.completedFuture(found)
+              : super.read(key, needed, settled, floor, deadlineNanos));
     }
 
     private CompletionStage<ReadResult> one(ReplicaKey key, String node, long deadlineNanos) {

@@ -307,9 +307,8 @@ class RegionTrafficTest {
     void assertEverywhere(List<ByteString> keys) {
       int keyspace = cluster.formation().keyspace().getIncarnation();
       for (SimulatedNode node : nodes) {
-        keys.forEach(
-            key ->
-                assertNotNull(node.disk().get(ReplicaKey.of(keyspace, key).toBytes()), node.id()));
+        keys.forEach(key ->
+            assertNotNull(node.disk().get(ReplicaKey.of(keyspace, key).toBytes()), node.id()));
       }
     }
   }

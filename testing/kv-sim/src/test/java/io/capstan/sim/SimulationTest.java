@@ -62,10 +62,8 @@ class SimulationTest {
             .sum();
     long moved =
         outcomes.stream()
-            .filter(
-                each ->
-                    each.cells().stream()
-                        .anyMatch(cell -> cell.mechanism() == Mechanism.SLICE_MOVED))
+            .filter(each ->
+                each.cells().stream().anyMatch(cell -> cell.mechanism() == Mechanism.SLICE_MOVED))
             .count();
     assertTrue(
         reads > 10L * SEEDS && moved > SEEDS / 10, reads + " reads, " + moved + " runs with moves");
@@ -87,10 +85,9 @@ class SimulationTest {
           @Override
           public List<Rebuild.Held> rebuiltSlices(List<Rebuild.Held> own) {
             return own.stream()
-                .map(
-                    held ->
-                        new Rebuild.Held(
-                            held.slice(), QuorumRule.of(held.others(), held.sources().size())))
+                .map(held ->
+                    new Rebuild.Held(
+                        held.slice(), QuorumRule.of(held.others(), held.sources().size())))
                 .toList();
           }
         };
@@ -278,12 +275,11 @@ class SimulationTest {
 
   private static Substitutes broken(String fault) {
     return ServiceLoader.load(FaultProvider.class).stream()
-        .flatMap(
-            provider ->
-                provider
-                    .get()
-                    .inject(new io.capstan.server.config.Fault(fault, ""), Seams.system())
-                    .stream())
+        .flatMap(provider ->
+            provider
+                .get()
+                .inject(new io.capstan.server.config.Fault(fault, ""), Seams.system())
+                .stream())
         .findFirst()
         .orElseThrow()
         .substitutes();

@@ -62,12 +62,8 @@ final class S3Bucket implements Bucket {
     String prefix = key(folder);
     List<Bucket.Entry> entries = new ArrayList<>();
     var pages =
-        client.listObjectsV2Paginator(
-            list ->
-                list.bucket(url.bucket())
-                    .prefix(prefix)
-                    .delimiter("/")
-                    .overrideConfiguration(PAGE));
+        client.listObjectsV2Paginator(list ->
+            list.bucket(url.bucket()).prefix(prefix).delimiter("/").overrideConfiguration(PAGE));
     send("s3:ListBucket", () -> pages.forEach(page -> addPage(page, prefix.length(), entries)));
     entries.removeIf(entry -> entry.name().isEmpty()); // the folder marker that consoles create
     return entries;

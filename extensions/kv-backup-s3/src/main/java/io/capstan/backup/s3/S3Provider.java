@@ -68,12 +68,11 @@ public final class S3Provider implements BucketProvider {
             .region(settings.region())
             .credentialsProvider(credentials)
             .httpClientBuilder(http(settings))
-            .overrideConfiguration(
-                all ->
-                    all.retryStrategy(
-                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                            .maxAttempts(ATTEMPTS)
-                            .build()))
+            .overrideConfiguration(all ->
+                all.retryStrategy(
+                    AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                        .maxAttempts(ATTEMPTS)
+                        .build()))
             // Many compatible services lack trailing checksums. Uploads carry Content-MD5 instead.
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)

@@ -63,13 +63,12 @@ record Uploads(S3Client client, String bucket) {
 
   private void abort(String key, String id, Exception cause) {
     try {
-      client.abortMultipartUpload(
-          abort ->
-              abort
-                  .bucket(bucket)
-                  .key(key)
-                  .uploadId(id)
-                  .overrideConfiguration(config -> config.apiCallTimeout(Bucket.SHORT_TIMEOUT)));
+      client.abortMultipartUpload(abort ->
+          abort
+              .bucket(bucket)
+              .key(key)
+              .uploadId(id)
+              .overrideConfiguration(config -> config.apiCallTimeout(Bucket.SHORT_TIMEOUT)));
     } catch (RuntimeException e) {
       cause.addSuppressed(e);
     }
@@ -85,9 +84,8 @@ record Uploads(S3Client client, String bucket) {
         parts.add(part(key, id, parts.size() + 1, part));
       }
     }
-    client.completeMultipartUpload(
-        complete ->
-            complete.bucket(bucket).key(key).uploadId(id).multipartUpload(all -> all.parts(parts)));
+    client.completeMultipartUpload(complete ->
+        complete.bucket(bucket).key(key).uploadId(id).multipartUpload(all -> all.parts(parts)));
   }
 
   private CompletedPart part(String key, String id, int number, byte[] content) {

@@ -125,11 +125,10 @@ public record Archive(BackupStorage storage) {
 
   private List<Segment> list(String folder) throws IOException {
     return storage.list(folder).entrySet().stream()
-        .flatMap(
-            file ->
-                Segment.parse(folder, file.getKey(), file.getValue())
-                    .filter(segment -> segment.name().equals(folder + file.getKey()))
-                    .stream())
+        .flatMap(file ->
+            Segment.parse(folder, file.getKey(), file.getValue())
+                .filter(segment -> segment.name().equals(folder + file.getKey()))
+                .stream())
         .toList();
   }
 

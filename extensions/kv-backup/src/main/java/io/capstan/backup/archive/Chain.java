@@ -35,10 +35,9 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
   public static Optional<FeedMark> mark(BackupManifest backup, String chain) {
     var cluster = new ClusterView(backup.getCluster());
     return backup.getFeedsList().stream()
-        .filter(
-            mark ->
-                chain.startsWith(
-                    prefix(cluster, mark.getKeyspaceIncarnation(), mark.getBookmark().getId())))
+        .filter(mark ->
+            chain.startsWith(
+                prefix(cluster, mark.getKeyspaceIncarnation(), mark.getBookmark().getId())))
         .findFirst();
   }
 
@@ -53,10 +52,9 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
   boolean hasEnded(List<Chain> all) {
     return state.hasAmbiguousMillis()
         || all.stream()
-            .anyMatch(
-                other ->
-                    other.feed().equals(feed())
-                        && !Positions.reaches(state.getNext(), other.state.getOrigin()));
+            .anyMatch(other ->
+                other.feed().equals(feed())
+                    && !Positions.reaches(state.getNext(), other.state.getOrigin()));
   }
 
   public long lastSequence() {
@@ -66,12 +64,11 @@ public record Chain(String name, List<Segment> segments, ChainState state) {
   /** Returns a window, possibly empty, for each backup that this chain continues. */
   public List<Window> windows(List<BackupManifest> backups) {
     return backups.stream()
-        .flatMap(
-            backup ->
-                mark(backup, name)
-                    .filter(mark -> Positions.reaches(mark.getBookmark(), state.getOrigin()))
-                    .map(mark -> window(backup, mark))
-                    .stream())
+        .flatMap(backup ->
+            mark(backup, name)
+                .filter(mark -> Positions.reaches(mark.getBookmark(), state.getOrigin()))
+                .map(mark -> window(backup, mark))
+                .stream())
         .toList();
   }
 

@@ -34,9 +34,8 @@ public final class WindowRetention {
       Optional<Window> lost =
           kept.stream()
               .filter(each -> each.backup().getId().equals(id))
-              .filter(
-                  each ->
-                      isNeeded(each, bases.contains(id), horizonMillis.applyAsLong(each), others))
+              .filter(each ->
+                  isNeeded(each, bases.contains(id), horizonMillis.applyAsLong(each), others))
               .findFirst();
       lost.ifPresent(needed::add);
       kept = lost.isPresent() ? kept : others;
@@ -55,18 +54,16 @@ public final class WindowRetention {
           && window.unbroken()
           && window.fromMillis() > horizonMillis
           && sameFeed.stream()
-              .noneMatch(
-                  other ->
-                      other.chain().name().equals(window.chain().name())
-                          && other.unbroken()
-                          && other.fromMillis() <= from);
+              .noneMatch(other ->
+                  other.chain().name().equals(window.chain().name())
+                      && other.unbroken()
+                      && other.fromMillis() <= from);
     }
     return sameFeed.stream()
-        .noneMatch(
-            other ->
-                (base || other.fromMillis() > horizonMillis || from == horizonMillis)
-                    && other.contains(from)
-                    && other.contains(window.untilMillis()));
+        .noneMatch(other ->
+            (base || other.fromMillis() > horizonMillis || from == horizonMillis)
+                && other.contains(from)
+                && other.contains(window.untilMillis()));
   }
 
   /**
@@ -92,11 +89,10 @@ public final class WindowRetention {
 
   private static boolean isSuperseded(Window window, long horizonMillis, List<Window> sameFeed) {
     return sameFeed.stream()
-        .anyMatch(
-            later ->
-                !later.isEmpty()
-                    && later.fromMillis() > window.fromMillis()
-                    && later.fromMillis() <= horizonMillis
-                    && later.untilMillis() >= window.untilMillis());
+        .anyMatch(later ->
+            !later.isEmpty()
+                && later.fromMillis() > window.fromMillis()
+                && later.fromMillis() <= horizonMillis
+                && later.untilMillis() >= window.untilMillis());
   }
 }

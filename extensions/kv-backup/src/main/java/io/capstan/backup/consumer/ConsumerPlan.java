@@ -239,14 +239,13 @@ final class ConsumerPlan {
               .formatted(effects.get(0), remedy));
     }
     return Optional.ofNullable(byName.get(source))
-        .map(
-            copy ->
-                new Outcome(
-                    consumer,
-                    Kind.CONTINUES,
-                    "is not affected, and does not follow the copy \"%s\"".formatted(copy.target()),
-                    null,
-                    null));
+        .map(copy ->
+            new Outcome(
+                consumer,
+                Kind.CONTINUES,
+                "is not affected, and does not follow the copy \"%s\"".formatted(copy.target()),
+                null,
+                null));
   }
 
   private static Optional<Outcome> diverges(StoredConsumer consumer, String text) {

@@ -195,16 +195,13 @@ public final class ConsumerRestore {
   /** Returns a keyspace that the consumer may read or write, and that differs from the backup. */
   private Optional<String> withLeftovers(StoredConsumer consumer) {
     return restored.stream()
-        .filter(
-            each ->
-                consumer.effects().isEmpty()
-                    ? !each.target().equals(consumer.store())
-                    : consumer.effects().contains(each.name())
-                        || each.target().equals(consumer.id().keyspace()))
-        .filter(
-            each ->
-                leftovers.computeIfAbsent(
-                    each.target(), name -> retries.get(() -> hasLeftovers(each))))
+        .filter(each ->
+            consumer.effects().isEmpty()
+                ? !each.target().equals(consumer.store())
+                : consumer.effects().contains(each.name())
+                    || each.target().equals(consumer.id().keyspace()))
+        .filter(each ->
+            leftovers.computeIfAbsent(each.target(), name -> retries.get(() -> hasLeftovers(each))))
         .map(RestoredKeyspace::target)
         .findFirst();
   }
@@ -237,12 +234,11 @@ public final class ConsumerRestore {
             resume,
             clockMillis(filled),
             expiry ->
-                moves.forEach(
-                    (outcome, rebinding) -> {
-                      if (outcome.move() != null && outcome.move().changes().concerns(expiry)) {
-                        rebinding.add(expiry);
-                      }
-                    }));
+                moves.forEach((outcome, rebinding) -> {
+                  if (outcome.move() != null && outcome.move().changes().concerns(expiry)) {
+                    rebinding.add(expiry);
+                  }
+                }));
     long cluster = latestCluster().incarnation();
     moves.values().forEach(rebinding -> rebinding.bind(cluster, incarnation, resume));
   }
@@ -254,11 +250,10 @@ public final class ConsumerRestore {
   private Keyspace described(String name) {
     return latestCluster()
         .keyspace(name)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.KEYSPACE_GONE,
-                    "keyspace '%s' was dropped during the restore".formatted(name)));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.KEYSPACE_GONE,
+                "keyspace '%s' was dropped during the restore".formatted(name)));
   }
 
   private ClusterView latestCluster() {

@@ -97,10 +97,9 @@ final class EffectCheck {
       return store
           .cluster()
           .keyspace(name)
-          .map(
-              omitted ->
-                  "its effects in \"%s\" are not restored with its bookmark; to let it continue, add: -k %s"
-                      .formatted(name, name));
+          .map(omitted ->
+              "its effects in \"%s\" are not restored with its bookmark; to let it continue, add: -k %s"
+                  .formatted(name, name));
     }
     return effects.hasSameTime(store)
             || (effects.hasSameBackup(store) && !wereWrittenInBetween(effects))
@@ -123,19 +122,18 @@ final class EffectCheck {
     ChainReader reader = new ChainReader(archive, window);
     while (!found.get() && reader.completeMillis() <= later.millis()) {
       boolean continued =
-          reader.advance(
-              change -> {
-                long millis = change.getEvent().getTimeMillis();
-                if (millis > earlier.archivedMillis()
-                    && millis <= later.millis()
-                    && change
-                        .getEvent()
-                        .getTransaction()
-                        .getKeyspaceIncarnationsList()
-                        .contains(earlier.keyspace().getIncarnation())) {
-                  found.set(true);
-                }
-              });
+          reader.advance(change -> {
+            long millis = change.getEvent().getTimeMillis();
+            if (millis > earlier.archivedMillis()
+                && millis <= later.millis()
+                && change
+                    .getEvent()
+                    .getTransaction()
+                    .getKeyspaceIncarnationsList()
+                    .contains(earlier.keyspace().getIncarnation())) {
+              found.set(true);
+            }
+          });
       if (!continued) {
         return true;
       }

@@ -123,10 +123,9 @@ public final class BucketStorage implements BackupStorage {
 
   private Path download(String name, Path to) throws NoSuchFileException {
     try {
-      retries.run(
-          () ->
-              bucket.read(
-                  name, content -> Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING)));
+      retries.run(() ->
+          bucket.read(
+              name, content -> Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING)));
       return to;
     } catch (NoSuchFileException e) {
       throw e;
@@ -234,11 +233,10 @@ public final class BucketStorage implements BackupStorage {
   }
 
   private <E extends Exception> void change(OutageRetries.Request<E> request) throws E {
-    retries.run(
-        () -> {
-          lock.requireHeld();
-          request.send();
-        });
+    retries.run(() -> {
+      lock.requireHeld();
+      request.send();
+    });
   }
 
   private void lockToRead() {

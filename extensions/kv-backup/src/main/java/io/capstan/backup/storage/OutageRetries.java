@@ -32,11 +32,10 @@ final class OutageRetries {
 
   <E extends Exception> void run(Request<E> request) throws E {
     boolean unused =
-        get(
-            () -> {
-              request.send();
-              return true;
-            });
+        get(() -> {
+          request.send();
+          return true;
+        });
   }
 
   <T, E extends Exception> T get(Query<T, E> query) throws E {

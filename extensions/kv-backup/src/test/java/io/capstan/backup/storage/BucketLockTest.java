@@ -123,11 +123,10 @@ class BucketLockTest {
       var garbage = List.of("files/reused", "files/unused").iterator();
 
       assertTrue(
-          storage.whileLocked(
-              () -> {
-                storage.delete(garbage.next());
-                return true;
-              }));
+          storage.whileLocked(() -> {
+            storage.delete(garbage.next());
+            return true;
+          }));
     }
     assertEquals(Set.of("files/reused"), bucket.objects.keySet());
   }

@@ -26,9 +26,8 @@ final class MemoryBucket implements Bucket {
     requireAvailable();
     return objects.entrySet().stream()
         .filter(object -> object.getKey().startsWith(folder))
-        .map(
-            object ->
-                new Bucket.Entry(object.getKey().substring(folder.length()), 0, object.getValue()))
+        .map(object ->
+            new Bucket.Entry(object.getKey().substring(folder.length()), 0, object.getValue()))
         .toList();
   }
 

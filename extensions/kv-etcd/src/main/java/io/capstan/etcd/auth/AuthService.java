@@ -157,9 +157,8 @@ public final class AuthService implements BindableService {
       MethodDescriptor<Q, A> method, Function<Q, A> handler) {
     return ServerMethodDefinition.create(
         method,
-        ServerCalls.asyncUnaryCall(
-            (request, answer) ->
-                Calls.answer(answer, completedFuture(request).thenApply(handler))));
+        ServerCalls.asyncUnaryCall((request, answer) ->
+            Calls.answer(answer, completedFuture(request).thenApply(handler))));
   }
 
   private static <Q, A> ServerMethodDefinition<Q, A> refused(MethodDescriptor<Q, A> method) {

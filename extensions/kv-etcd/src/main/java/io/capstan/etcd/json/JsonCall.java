@@ -59,14 +59,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
 
   /** Starts the call, on the event loop. Canceling the result cancels the call. */
   CompletableFuture<WebResponse> start(Metadata headers, ByteString body) {
-    run(
-        () -> {
-          listener = memory.asCurrent(() -> method.getServerCallHandler().startCall(this, headers));
-          if (!closed) {
-            parse(body);
-            listener.onReady();
-          }
-        });
+    run(() -> {
+      listener = memory.asCurrent(() -> method.getServerCallHandler().startCall(this, headers));
+      if (!closed) {
+        parse(body);
+        listener.onReady();
+      }
+    });
     return reply.response();
   }
 

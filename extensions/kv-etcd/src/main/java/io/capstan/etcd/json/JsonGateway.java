@@ -157,12 +157,11 @@ public final class JsonGateway implements HttpServer.Handler {
         probes
             .get(request.rawPath(), request.query())
             .map(page -> reads ? page : wrongMethod("GET, HEAD"))
-            .orElseGet(
-                () ->
-                    WebResponse.text(
-                        404,
-                        "Not found. This port serves /v3/..., /version, /health, /livez and /readyz."
-                            + " Metrics are on the admin port.\n")));
+            .orElseGet(() ->
+                WebResponse.text(
+                    404,
+                    "Not found. This port serves /v3/..., /version, /health, /livez and /readyz."
+                        + " Metrics are on the admin port.\n")));
   }
 
   @Override

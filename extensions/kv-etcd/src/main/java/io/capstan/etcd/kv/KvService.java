@@ -69,14 +69,13 @@ public final class KvService extends KVGrpc.KVImplBase {
       return read.get();
     }
     return read.get()
-        .exceptionallyCompose(
-            failure -> {
-              if (!Calls.is(failure, Failure.REVISION_COMPACTED)) {
-                return failedFuture(failure);
-              }
-              account.refund(account.charged());
-              return restarting(account, restarts - 1, read);
-            });
+        .exceptionallyCompose(failure -> {
+          if (!Calls.is(failure, Failure.REVISION_COMPACTED)) {
+            return failedFuture(failure);
+          }
+          account.refund(account.charged());
+          return restarting(account, restarts - 1, read);
+        });
   }
 
   @Override
@@ -91,11 +90,8 @@ public final class KvService extends KVGrpc.KVImplBase {
             store
                 .history()
                 .transact(new TxnRequests(store.keys()).of(request))
-                .thenApply(
-                    done ->
-                        PutResponse.newBuilder()
-                            .setHeader(store.header(done.getRevision()))
-                            .build()));
+                .thenApply(done ->
+                    PutResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
   }
 
   @Override
@@ -122,11 +118,10 @@ public final class KvService extends KVGrpc.KVImplBase {
           return store
               .history()
               .compact(Store.clamp(request.getRevision()))
-              .thenApply(
-                  done ->
-                      CompactionResponse.newBuilder()
-                          .setHeader(store.header(done.getRevision()))
-                          .build());
+              .thenApply(done ->
+                  CompactionResponse.newBuilder()
+                      .setHeader(store.header(done.getRevision()))
+                      .build());
         });
   }
 

@@ -51,16 +51,14 @@ final class RangeCounts {
         known == null
             ? scan(reads, keys, at)
             : derive(reads, known, keys, at)
-                .exceptionallyCompose(
-                    failure ->
-                        Calls.is(failure, Failure.REVISION_COMPACTED)
-                            ? scan(reads, keys, at)
-                            : failedFuture(failure));
-    return counted.thenApply(
-        rows -> {
-          remember(new Count(incarnation, keys, at, rows));
-          return rows;
-        });
+                .exceptionallyCompose(failure ->
+                    Calls.is(failure, Failure.REVISION_COMPACTED)
+                        ? scan(reads, keys, at)
+                        : failedFuture(failure));
+    return counted.thenApply(rows -> {
+      remember(new Count(incarnation, keys, at, rows));
+      return rows;
+    });
   }
 
   /** Returns the usable count with the highest start key, preferring the most recent, or null. */
@@ -104,11 +102,10 @@ final class RangeCounts {
     return reads
         .history()
         .changes(ReadChanges.newBuilder().setKeys(keys).setFrom(from).build())
-        .thenCompose(
-            page ->
-                page.getNext().equals(from) // a serializable read reached a replica that lags
-                    ? scan(reads, keys, to)
-                    : adjust(reads, keys, page.getNext(), to, rows + growth(page, to)));
+        .thenCompose(page ->
+            page.getNext().equals(from) // a serializable read reached a replica that lags
+                ? scan(reads, keys, to)
+                : adjust(reads, keys, page.getNext(), to, rows + growth(page, to)));
   }
 
   private static long growth(ChangesResult page, Position to) {
@@ -136,11 +133,10 @@ final class RangeCounts {
     return reads
         .history()
         .range(range)
-        .thenCompose(
-            result -> {
-              RangeResult page = result.getRange();
-              long rows = before + page.getCount();
-              return page.hasNext() ? scan(reads, page.getNext(), rows) : completedFuture(rows);
-            });
+        .thenCompose(result -> {
+          RangeResult page = result.getRange();
+          long rows = before + page.getCount();
+          return page.hasNext() ? scan(reads, page.getNext(), rows) : completedFuture(rows);
+        });
   }
 }

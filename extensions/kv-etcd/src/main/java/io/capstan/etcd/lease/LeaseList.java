@@ -37,13 +37,12 @@ public final class LeaseList {
     service.bindService().getMethods().forEach(all::addMethod);
     all.addMethod(
         METHOD,
-        ServerCalls.asyncUnaryCall(
-            (request, answer) ->
-                stores.answerWithinBudget(
-                    answer,
-                    (store, account) ->
-                        account.assemble(
-                            () -> from(0, store, account, UnknownFieldSet.Field.newBuilder())))));
+        ServerCalls.asyncUnaryCall((request, answer) ->
+            stores.answerWithinBudget(
+                answer,
+                (store, account) ->
+                    account.assemble(
+                        () -> from(0, store, account, UnknownFieldSet.Field.newBuilder())))));
     return all::build;
   }
 
@@ -52,24 +51,23 @@ public final class LeaseList {
     return store
         .history()
         .leases(start)
-        .thenCompose(
-            page -> {
-              account.charge((long) page.getLeases().getLeasesCount() * MemoryAccount.ROW_BYTES);
-              for (Lease lease : page.getLeases().getLeasesList()) {
-                leases.addLengthDelimited(
-                    LeaseRevokeRequest.newBuilder().setID(lease.getId()).build().toByteString());
-              }
-              long next = page.getLeases().getNext();
-              return next != 0
-                  ? from(next, store, account, leases)
-                  : CompletableFuture.completedFuture(
-                      LeaseRevokeResponse.newBuilder()
-                          .setHeader(store.header(page.getRevision()))
-                          .setUnknownFields(
-                              UnknownFieldSet.newBuilder()
-                                  .addField(FIELD_LEASES, leases.build())
-                                  .build())
-                          .build());
-            });
+        .thenCompose(page -> {
+          account.charge((long) page.getLeases().getLeasesCount() * MemoryAccount.ROW_BYTES);
+          for (Lease lease : page.getLeases().getLeasesList()) {
+            leases.addLengthDelimited(
+                LeaseRevokeRequest.newBuilder().setID(lease.getId()).build().toByteString());
+          }
+          long next = page.getLeases().getNext();
+          return next != 0
+              ? from(next, store, account, leases)
+              : CompletableFuture.completedFuture(
+                  LeaseRevokeResponse.newBuilder()
+                      .setHeader(store.header(page.getRevision()))
+                      .setUnknownFields(
+                          UnknownFieldSet.newBuilder()
+                              .addField(FIELD_LEASES, leases.build())
+                              .build())
+                      .build());
+        });
   }
 }

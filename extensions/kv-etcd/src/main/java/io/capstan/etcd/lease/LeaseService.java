@@ -59,13 +59,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
           return store
               .coordination()
               .grant(request.getID(), Duration.ofSeconds(seconds))
-              .thenApply(
-                  granted ->
-                      LeaseGrantResponse.newBuilder()
-                          .setHeader(store.header(granted.getRevision()))
-                          .setID(granted.getLease().getLease().getId())
-                          .setTTL(seconds)
-                          .build());
+              .thenApply(granted ->
+                  LeaseGrantResponse.newBuilder()
+                      .setHeader(store.header(granted.getRevision()))
+                      .setID(granted.getLease().getLease().getId())
+                      .setTTL(seconds)
+                      .build());
         });
   }
 
@@ -77,11 +76,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             store
                 .coordination()
                 .revoke(request.getID())
-                .thenApply(
-                    done ->
-                        LeaseRevokeResponse.newBuilder()
-                            .setHeader(store.header(done.getRevision()))
-                            .build()));
+                .thenApply(done ->
+                    LeaseRevokeResponse.newBuilder()
+                        .setHeader(store.header(done.getRevision()))
+                        .build()));
   }
 
   @Override
@@ -91,24 +89,21 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         answer,
         (store, account) ->
             account
-                .assemble(
-                    () ->
-                        timeToLive(
-                            store,
-                            account,
-                            request,
-                            ByteString.EMPTY,
-                            LeaseTimeToLiveResponse.newBuilder().setID(request.getID())))
-                .exceptionallyCompose(
-                    failure ->
-                        recoverUnknownLease(store, failure)
-                            .thenApply(
-                                now ->
-                                    LeaseTimeToLiveResponse.newBuilder()
-                                        .setID(request.getID())
-                                        .setTTL(-1)
-                                        .setHeader(store.header(now.getRevision()))
-                                        .build())));
+                .assemble(() ->
+                    timeToLive(
+                        store,
+                        account,
+                        request,
+                        ByteString.EMPTY,
+                        LeaseTimeToLiveResponse.newBuilder().setID(request.getID())))
+                .exceptionallyCompose(failure ->
+                    recoverUnknownLease(store, failure)
+                        .thenApply(now ->
+                            LeaseTimeToLiveResponse.newBuilder()
+                                .setID(request.getID())
+                                .setTTL(-1)
+                                .setHeader(store.header(now.getRevision()))
+                                .build())));
   }
 
   private static CompletionStage<LeaseTimeToLiveResponse> timeToLive(
@@ -122,24 +117,23 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return store
         .history()
         .lease(query.setStart(start).build())
-        .thenCompose(
-            found -> {
-              account.charge(
-                  found.getSerializedSize()
-                      + (long) found.getLease().getKeysCount() * MemoryAccount.ROW_BYTES);
-              Lease lease = found.getLease().getLease();
-              response
-                  .setHeader(store.header(found.getRevision()))
-                  .setTTL(lease.getLeftMillis() / MILLIS)
-                  .setGrantedTTL(lease.getTtlMillis() / MILLIS);
-              found.getLease().getKeysList().stream()
-                  .filter(key -> key.startsWith(store.keys().prefix()))
-                  .forEach(key -> response.addKeys(store.keys().toEtcd(key)));
-              ByteString next = found.getLease().getNext();
-              return next.isEmpty()
-                  ? completedFuture(response.build())
-                  : timeToLive(store, account, request, next, response);
-            });
+        .thenCompose(found -> {
+          account.charge(
+              found.getSerializedSize()
+                  + (long) found.getLease().getKeysCount() * MemoryAccount.ROW_BYTES);
+          Lease lease = found.getLease().getLease();
+          response
+              .setHeader(store.header(found.getRevision()))
+              .setTTL(lease.getLeftMillis() / MILLIS)
+              .setGrantedTTL(lease.getTtlMillis() / MILLIS);
+          found.getLease().getKeysList().stream()
+              .filter(key -> key.startsWith(store.keys().prefix()))
+              .forEach(key -> response.addKeys(store.keys().toEtcd(key)));
+          ByteString next = found.getLease().getNext();
+          return next.isEmpty()
+              ? completedFuture(response.build())
+              : timeToLive(store, account, request, next, response);
+        });
   }
 
   /**
@@ -164,13 +158,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         .history()
         .keepAlive(id)
         .exceptionallyCompose(failure -> recoverUnknownLease(store, failure))
-        .thenApply(
-            done ->
-                LeaseKeepAliveResponse.newBuilder()
-                    .setHeader(store.header(done.getRevision()))
-                    .setID(id)
-                    .setTTL(done.getLease().getLease().getTtlMillis() / MILLIS)
-                    .build());
+        .thenApply(done ->
+            LeaseKeepAliveResponse.newBuilder()
+                .setHeader(store.header(done.getRevision()))
+                .setID(id)
+                .setTTL(done.getLease().getLease().getTtlMillis() / MILLIS)
+                .build());
   }
 
   /** One keep-alive stream. It accepts requests only while the client reads the responses. */

@@ -65,19 +65,18 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         store ->
             WaitQueues.await(
                     store, request.getName(), request.getLease(), request.getValue(), cancelled)
-                .thenApply(
-                    members -> {
-                      RowRevision own = members.first().orElseThrow();
-                      return CampaignResponse.newBuilder()
-                          .setHeader(store.header(members.revision()))
-                          .setLeader(
-                              LeaderKey.newBuilder()
-                                  .setName(request.getName())
-                                  .setKey(store.keys().toEtcd(own.getKey()))
-                                  .setRev(own.getCreated())
-                                  .setLease(own.getLease()))
-                          .build();
-                    }));
+                .thenApply(members -> {
+                  RowRevision own = members.first().orElseThrow();
+                  return CampaignResponse.newBuilder()
+                      .setHeader(store.header(members.revision()))
+                      .setLeader(
+                          LeaderKey.newBuilder()
+                              .setName(request.getName())
+                              .setKey(store.keys().toEtcd(own.getKey()))
+                              .setRev(own.getCreated())
+                              .setLease(own.getLease()))
+                      .build();
+                }));
   }
 
   @Override
@@ -91,15 +90,14 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
               .setValue(request.getValue())
               .setLease(request.getLeader().getLease());
           return asLeader(store, request.getLeader(), put.build())
-              .thenApply(
-                  done -> {
-                    if (!done.getTransaction().getSucceeded()) {
-                      throw EtcdError.NOT_ELECTED.exception();
-                    }
-                    return ProclaimResponse.newBuilder()
-                        .setHeader(store.header(done.getRevision()))
-                        .build();
-                  });
+              .thenApply(done -> {
+                if (!done.getTransaction().getSucceeded()) {
+                  throw EtcdError.NOT_ELECTED.exception();
+                }
+                return ProclaimResponse.newBuilder()
+                    .setHeader(store.header(done.getRevision()))
+                    .build();
+              });
         });
   }
 
@@ -109,11 +107,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         answer,
         store ->
             asLeader(store, request.getLeader(), WaitQueue.leaving(key(store, request.getLeader())))
-                .thenApply(
-                    done ->
-                        ResignResponse.newBuilder()
-                            .setHeader(store.header(done.getRevision()))
-                            .build()));
+                .thenApply(done ->
+                    ResignResponse.newBuilder()
+                        .setHeader(store.header(done.getRevision()))
+                        .build()));
   }
 
   private static ByteString key(Store store, LeaderKey leader) {
@@ -134,10 +131,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     stores.answerWithinBudget(
         answer,
         (store, account) ->
-            account.assemble(
-                () ->
-                    currentLeader(store, WaitQueues.queue(store, request.getName()), RESTARTS_MAX)
-                        .thenApply(response -> charged(account, response))));
+            account.assemble(() ->
+                currentLeader(store, WaitQueues.queue(store, request.getName()), RESTARTS_MAX)
+                    .thenApply(response -> charged(account, response))));
   }
 
   private static LeaderResponse charged(MemoryAccount account, LeaderResponse response) {
@@ -149,17 +145,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       Store store, WaitQueue queue, int restarts) {
     return queue
         .members()
-        .thenCompose(
-            members ->
-                withValue(
-                    store,
-                    members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
-                    members.revision()))
-        .exceptionallyCompose(
-            failure ->
-                restarts > 0 && Calls.is(failure, Failure.REVISION_COMPACTED)
-                    ? currentLeader(store, queue, restarts - 1)
-                    : CompletableFuture.failedFuture(failure));
+        .thenCompose(members ->
+            withValue(
+                store,
+                members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
+                members.revision()))
+        .exceptionallyCompose(failure ->
+            restarts > 0 && Calls.is(failure, Failure.REVISION_COMPACTED)
+                ? currentLeader(store, queue, restarts - 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Reads the value that a leader had at a revision, because queues list only their keys. */
@@ -188,19 +182,18 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     Runnable abort = CallAbort.ofCurrentCall();
     StreamMemory stream = memory.openStream();
     var observed =
-        stores.with(
-            store -> {
-              WaitQueue queue = WaitQueues.queue(store, request.getName());
-              var observer =
-                  new Observer(
-                      store,
-                      queue,
-                      (ServerCallStreamObserver<LeaderResponse>) answers,
-                      cancelled,
-                      stream.state(),
-                      () -> stores.budget().open(abort));
-              return queue.members().thenCompose(observer::begin);
-            });
+        stores.with(store -> {
+          WaitQueue queue = WaitQueues.queue(store, request.getName());
+          var observer =
+              new Observer(
+                  store,
+                  queue,
+                  (ServerCallStreamObserver<LeaderResponse>) answers,
+                  cancelled,
+                  stream.state(),
+                  () -> stores.budget().open(abort));
+          return queue.members().thenCompose(observer::begin);
+        });
     Futures.onCompletion(
         observed,
         (done, failure) -> {
@@ -275,11 +268,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
               .setWaitMillis(WAIT_MILLIS)
               .build();
       Futures.reportFailure(
-          sent.thenCompose(
-                  done ->
-                      delivered || members.isEmpty()
-                          ? history.changes(request)
-                          : store.history().changes(request))
+          sent.thenCompose(done ->
+                  delivered || members.isEmpty()
+                      ? history.changes(request)
+                      : store.history().changes(request))
               .thenAccept(this::take)
               .exceptionally(this::failed));
     }
@@ -344,20 +336,16 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       MemoryAccount account = accounts.get();
       unsent = account;
       return account
-          .assemble(
-              () ->
-                  withValue(store, leader, revision)
-                      .thenApply(response -> charged(account, response)))
-          .thenAccept(
-              response -> {
-                lastSent = leader;
-                answers.onNext(response);
-              })
-          .exceptionallyCompose(
-              failure ->
-                  Calls.is(failure, Failure.REVISION_COMPACTED)
-                      ? CompletableFuture.completedFuture(null)
-                      : CompletableFuture.failedFuture(failure));
+          .assemble(() ->
+              withValue(store, leader, revision).thenApply(response -> charged(account, response)))
+          .thenAccept(response -> {
+            lastSent = leader;
+            answers.onNext(response);
+          })
+          .exceptionallyCompose(failure ->
+              Calls.is(failure, Failure.REVISION_COMPACTED)
+                  ? CompletableFuture.completedFuture(null)
+                  : CompletableFuture.failedFuture(failure));
     }
   }
 }

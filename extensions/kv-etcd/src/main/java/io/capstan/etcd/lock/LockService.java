@@ -29,12 +29,11 @@ public final class LockService extends LockGrpc.LockImplBase {
         store ->
             WaitQueues.await(
                     store, request.getName(), request.getLease(), ByteString.EMPTY, cancelled)
-                .thenApply(
-                    members ->
-                        LockResponse.newBuilder()
-                            .setHeader(store.header(members.revision()))
-                            .setKey(store.keys().toEtcd(members.first().orElseThrow().getKey()))
-                            .build()));
+                .thenApply(members ->
+                    LockResponse.newBuilder()
+                        .setHeader(store.header(members.revision()))
+                        .setKey(store.keys().toEtcd(members.first().orElseThrow().getKey()))
+                        .build()));
   }
 
   @Override
@@ -48,10 +47,9 @@ public final class LockService extends LockGrpc.LockImplBase {
                     Transaction.newBuilder()
                         .addThen(WaitQueue.leaving(store.keys().stored(request.getKey())))
                         .build())
-                .thenApply(
-                    done ->
-                        UnlockResponse.newBuilder()
-                            .setHeader(store.header(done.getRevision()))
-                            .build()));
+                .thenApply(done ->
+                    UnlockResponse.newBuilder()
+                        .setHeader(store.header(done.getRevision()))
+                        .build()));
   }
 }

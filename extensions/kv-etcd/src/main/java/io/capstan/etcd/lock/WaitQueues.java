@@ -41,18 +41,16 @@ final class WaitQueues {
                 .coordination()
                 .grant(0, LEASE)
                 .thenApply(made -> made.getLease().getLease().getId());
-    return held.thenCompose(
-        id -> {
-          CancelableHistory history = new CancelableHistory(store.coordination());
-          CompletableFuture<WaitQueue.Members> turn =
-              queue(store, history, name).awaitTurn(id, value);
-          Futures.onCompletion(
-              cancelled,
-              (gone, thrown) -> {
-                turn.cancel(false);
-                history.cancel();
-              });
-          return turn;
-        });
+    return held.thenCompose(id -> {
+      CancelableHistory history = new CancelableHistory(store.coordination());
+      CompletableFuture<WaitQueue.Members> turn = queue(store, history, name).awaitTurn(id, value);
+      Futures.onCompletion(
+          cancelled,
+          (gone, thrown) -> {
+            turn.cancel(false);
+            history.cancel();
+          });
+      return turn;
+    });
   }
 }

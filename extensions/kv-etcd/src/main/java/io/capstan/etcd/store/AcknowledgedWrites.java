@@ -42,13 +42,12 @@ final class AcknowledgedWrites {
     }
     return sessionRead
         .apply(write.sessionToken())
-        .handle(
-            (result, failure) -> {
-              if (Calls.is(failure, Failure.OVERLOADED)) {
-                throw new CompletionException(Futures.unwrap(failure));
-              }
-              boolean waited = failure == null || Calls.is(failure, Failure.NOT_CAUGHT_UP);
-              return waited && latest.compareAndSet(write, null);
-            });
+        .handle((result, failure) -> {
+          if (Calls.is(failure, Failure.OVERLOADED)) {
+            throw new CompletionException(Futures.unwrap(failure));
+          }
+          boolean waited = failure == null || Calls.is(failure, Failure.NOT_CAUGHT_UP);
+          return waited && latest.compareAndSet(write, null);
+        });
   }
 }

@@ -30,11 +30,10 @@ public final class EtcdOutcomes implements ServerInterceptor {
 
   /** Returns the tracer that counts gRPC calls, except those for health checks and reflection. */
   public CallOutcomes tracer() {
-    return new CallOutcomes(
-        method ->
-            method.startsWith("grpc.")
-                ? ClientRequest.UNCOUNTED
-                : begin(FrontEnd.ETCD, method.substring(method.indexOf('/') + 1)));
+    return new CallOutcomes(method ->
+        method.startsWith("grpc.")
+            ? ClientRequest.UNCOUNTED
+            : begin(FrontEnd.ETCD, method.substring(method.indexOf('/') + 1)));
   }
 
   /** Begins a request, given the name of its method without the service. */

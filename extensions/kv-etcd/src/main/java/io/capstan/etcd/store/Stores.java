@@ -188,10 +188,9 @@ public final class Stores {
       creation =
           Timers.system()
               .failAfter(CREATION_TIMEOUT, created)
-              .exceptionally(
-                  failure -> {
-                    throw notCreated(failure);
-                  });
+              .exceptionally(failure -> {
+                throw notCreated(failure);
+              });
     }
     return creation;
   }
@@ -214,14 +213,12 @@ public final class Stores {
         .metadata()
         .propose(command.build())
         .thenApply(done -> true)
-        .exceptionallyCompose(
-            failure ->
-                attempt < CREATION_ATTEMPTS
-                        && (Calls.is(failure, Failure.KEYSPACE_EXISTS)
-                            || Calls.isTransient(failure))
-                    ? Calls.pause(PAUSE_MILLIS)
-                        .thenComposeAsync(paused -> create(attempt + 1), backend.workers())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            attempt < CREATION_ATTEMPTS
+                    && (Calls.is(failure, Failure.KEYSPACE_EXISTS) || Calls.isTransient(failure))
+                ? Calls.pause(PAUSE_MILLIS)
+                    .thenComposeAsync(paused -> create(attempt + 1), backend.workers())
+                : CompletableFuture.failedFuture(failure));
   }
 
   private RuntimeException notCreated(Throwable failure) {

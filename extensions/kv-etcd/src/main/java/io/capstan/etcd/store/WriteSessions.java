@@ -51,16 +51,14 @@ final class WriteSessions {
     if (!opened.isDone() && !mayWait(write, opened)) {
       return gateway.execute(caller, header, write, timeLeft.get());
     }
-    return opened.thenCompose(
-        session ->
-            send(session, caller, boundTo(shard, header), write, timeLeft.get())
-                .thenApply(
-                    response -> {
-                      if (session.endsWith(response.outcome())) {
-                        byUser.remove(caller.name(), opened);
-                      }
-                      return response;
-                    }));
+    return opened.thenCompose(session ->
+        send(session, caller, boundTo(shard, header), write, timeLeft.get())
+            .thenApply(response -> {
+              if (session.endsWith(response.outcome())) {
+                byUser.remove(caller.name(), opened);
+              }
+              return response;
+            }));
   }
 
   /** Names no slices, so that the session does not depend on the shards split off from this one. */

@@ -146,15 +146,14 @@ final class Watcher {
             .build();
     PendingPage first = store.history().awaitChanges(poll);
     pending = first;
-    return first.thenCompose(
-        page -> {
-          pending = null;
-          reading =
-              page.getChangesCount() > 0
-                  ? page.getChanges(0).getRevision()
-                  : page.getNext().getRevision();
-          return new EventBatch(store, request, own).fill(poll, page);
-        });
+    return first.thenCompose(page -> {
+      pending = null;
+      reading =
+          page.getChangesCount() > 0
+              ? page.getChanges(0).getRevision()
+              : page.getNext().getRevision();
+      return new EventBatch(store, request, own).fill(poll, page);
+    });
   }
 
   private long millisUntilNotification() {

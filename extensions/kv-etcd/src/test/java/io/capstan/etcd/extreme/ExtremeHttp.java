@@ -106,13 +106,12 @@ final class ExtremeHttp {
       boolean batch = path.endsWith("/batch");
       int count = extreme ? pick(List.of(1, 1, 200_000)) : pick(List.of(3, 512));
       return IntStream.range(0, count)
-          .mapToObj(
-              i ->
-                  "{%s\"key\":\"%s\"%s}"
-                      .formatted(
-                          batch ? "" : "\"op\":\"get\",",
-                          SmallNode.key(i),
-                          i == 0 && count == 1 ? member : ""))
+          .mapToObj(i ->
+              "{%s\"key\":\"%s\"%s}"
+                  .formatted(
+                      batch ? "" : "\"op\":\"get\",",
+                      SmallNode.key(i),
+                      i == 0 && count == 1 ? member : ""))
           .collect(Collectors.joining(",", batch ? "{\"gets\":[" : "{\"steps\":[", "]}"));
     }
     if (route.isKeyspace()) {

@@ -216,12 +216,11 @@ final class ExtremeMessages {
     int count = noted("unknown fields", List.of(2000, 30_000, 700_000));
     return switch (noted("kind", List.of("distinct", "groups", "deep", "large"))) {
       case "distinct" ->
-          encode(
-              out -> {
-                for (int i = 0; i < count; i++) {
-                  out.writeBool(100 + i, true);
-                }
-              });
+          encode(out -> {
+            for (int i = 0; i < count; i++) {
+              out.writeBool(100 + i, true);
+            }
+          });
       case "groups" -> repeat(groups(50), count / 50);
       case "deep" -> groups(count);
       default -> encode(out -> out.writeBytes(100, filler(5 * count)));
@@ -257,14 +256,13 @@ final class ExtremeMessages {
   }
 
   private static ByteString number(FieldDescriptor field, long value) {
-    return encode(
-        out -> {
-          switch (field.getLiteType().getWireType()) {
-            case WireFormat.WIRETYPE_FIXED64 -> out.writeFixed64(field.getNumber(), value);
-            case WireFormat.WIRETYPE_FIXED32 -> out.writeFixed32(field.getNumber(), (int) value);
-            default -> out.writeInt64(field.getNumber(), value);
-          }
-        });
+    return encode(out -> {
+      switch (field.getLiteType().getWireType()) {
+        case WireFormat.WIRETYPE_FIXED64 -> out.writeFixed64(field.getNumber(), value);
+        case WireFormat.WIRETYPE_FIXED32 -> out.writeFixed32(field.getNumber(), (int) value);
+        default -> out.writeInt64(field.getNumber(), value);
+      }
+    });
   }
 
   private static ByteString encode(Encoding encoding) {

@@ -166,10 +166,9 @@ public final class SmallNode implements AutoCloseable {
         request.clear().setName(CRDTS).setMode(Mode.MODE_EVENTUAL).setSiblings(true).build());
     assertTrue(
         admin.getCluster(GetClusterRequest.getDefaultInstance()).getKeyspacesList().stream()
-            .anyMatch(
-                each ->
-                    each.getMode() == Mode.MODE_EVENTUAL
-                        && each.getIncarnation() == EVENTUAL_INCARNATION));
+            .anyMatch(each ->
+                each.getMode() == Mode.MODE_EVENTUAL
+                    && each.getIncarnation() == EVENTUAL_INCARNATION));
   }
 
   /** Puts a small value as a second client, without retries. */

@@ -13,10 +13,9 @@ public final class JsonRouteTable {
   public static List<HttpRoute> all(Function<String, List<String>> fields) {
     return new TreeMap<>(Routes.METHODS)
         .entrySet().stream()
-            .map(
-                route ->
-                    new HttpRoute(
-                        "POST", "/v3/" + route.getKey(), List.of(), fields.apply(route.getValue())))
+            .map(route ->
+                new HttpRoute(
+                    "POST", "/v3/" + route.getKey(), List.of(), fields.apply(route.getValue())))
             .toList();
   }
 }

@@ -50,11 +50,10 @@ class AcknowledgedWritesTest {
   /** Returns true if the read may proceed. */
   private boolean read(CompletableFuture<Boolean> replica) {
     return writes
-        .applied(
-            token -> {
-              awaited.add(token.toStringUtf8());
-              return replica;
-            })
+        .applied(token -> {
+          awaited.add(token.toStringUtf8());
+          return replica;
+        })
         .handle((applied, failure) -> failure == null)
         .toCompletableFuture()
         .getNow(false);

@@ -27,11 +27,10 @@ class WriteSessionsTest {
       new OperationResponse(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
   private final WriteSessions sessions =
-      new WriteSessions(
-          (caller, header, operation, timeout) ->
-              timeout.compareTo(this.latency) < 0
-                  ? completedFuture(refusal(Failure.OUTCOME_UNKNOWN))
-                  : serve(header.getRequestId(), operation));
+      new WriteSessions((caller, header, operation, timeout) ->
+          timeout.compareTo(this.latency) < 0
+              ? completedFuture(refusal(Failure.OUTCOME_UNKNOWN))
+              : serve(header.getRequestId(), operation));
   private final List<String> ids = new ArrayList<>();
   private final List<CompletableFuture<OperationResponse>> writes = new ArrayList<>();
   private Duration timeLeft = Duration.ofSeconds(1);

@@ -139,11 +139,10 @@ public final class RowChecker {
       recordOrder(read, floor, oldest.isEmpty());
       put.or(() -> oldest)
           .filter(RowWrite::expires)
-          .ifPresent(
-              write ->
-                  expiry.record(
-                      put.isPresent() && write.hasExpiredAt(read.invoke().nanos()),
-                      read + " returns an expired row"));
+          .ifPresent(write ->
+              expiry.record(
+                  put.isPresent() && write.hasExpiredAt(read.invoke().nanos()),
+                  read + " returns an expired row"));
       oldest.ifPresent(write -> raiseFloor(read, write));
     }
 
@@ -160,11 +159,9 @@ public final class RowChecker {
       for (Operation retry : earlierRetries) {
         putOf(retry.invoke().value())
             .filter(put -> put.precedes(floor))
-            .ifPresent(
-                put ->
-                    retries.record(
-                        Objects.equals(put.value(), read.end().value()),
-                        example + " after " + retry));
+            .ifPresent(put ->
+                retries.record(
+                    Objects.equals(put.value(), read.end().value()), example + " after " + retry));
       }
     }
 

@@ -48,11 +48,10 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
         .values()
         .stream()
         .filter(lease -> is("grant", lease.get(0)) && lease.get(0).acknowledged())
-        .forEach(
-            lease -> {
-              checkTime(lease, time, served, lasting);
-              checkEnd(lease, ending);
-            });
+        .forEach(lease -> {
+          checkTime(lease, time, served, lasting);
+          checkEnd(lease, ending);
+        });
     return new LeaseChecker(lasting.verdict(), ending.verdict());
   }
 
@@ -98,11 +97,10 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
     lease.stream()
         .filter(response -> response.acknowledged() && !showsLease(response))
         .min(Comparator.comparingInt(Operation::finish))
-        .ifPresent(
-            gone ->
-                lease.stream()
-                    .filter(later -> later.acknowledged() && later.start() > gone.finish())
-                    .forEach(later -> tally.record(showsLease(later), later + " after " + gone)));
+        .ifPresent(gone ->
+            lease.stream()
+                .filter(later -> later.acknowledged() && later.start() > gone.finish())
+                .forEach(later -> tally.record(showsLease(later), later + " after " + gone)));
   }
 
   /** Returns true if the response shows that the lease or its row exists. */

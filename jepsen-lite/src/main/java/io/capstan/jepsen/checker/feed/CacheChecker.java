@@ -46,10 +46,9 @@ public final class CacheChecker {
     Tally tally = new Tally("reads");
     reads.stream()
         .filter(Operation::acknowledged)
-        .forEach(
-            read ->
-                tally.record(
-                    !measured.contains(read), read + " returned a value that was never committed"));
+        .forEach(read ->
+            tally.record(
+                !measured.contains(read), read + " returned a value that was never committed"));
     return tally.verdict();
   }
 
@@ -60,22 +59,21 @@ public final class CacheChecker {
                 Collectors.groupingBy(
                     read -> read.invoke().node(), TreeMap::new, Collectors.toList()));
     List<Verdict> verdicts = new ArrayList<>();
-    byClient.forEach(
-        (client, own) -> {
-          long values =
-              own.stream()
-                  .filter(CacheChecker::isHit)
-                  .map(read -> read.end().value())
-                  .distinct()
-                  .count();
-          if (values < valuesMin) {
-            verdicts.add(
-                new Verdict(
-                    Verdict.Kind.UNKNOWN,
-                    "the cache at %s returned %d different values, fewer than %d"
-                        .formatted(client, values, valuesMin)));
-          }
-        });
+    byClient.forEach((client, own) -> {
+      long values =
+          own.stream()
+              .filter(CacheChecker::isHit)
+              .map(read -> read.end().value())
+              .distinct()
+              .count();
+      if (values < valuesMin) {
+        verdicts.add(
+            new Verdict(
+                Verdict.Kind.UNKNOWN,
+                "the cache at %s returned %d different values, fewer than %d"
+                    .formatted(client, values, valuesMin)));
+      }
+    });
     return Verdict.worst(verdicts);
   }
 }

@@ -50,14 +50,13 @@ public final class TransferChecker {
       }
     }
     Tally tally = new Tally("transfers");
-    postings.forEach(
-        (id, found) -> {
-          Delivery transfer = transfers.get(id);
-          tally.record(
-              transfer == null || !describe(found).equals(transfer.value()),
-              "transaction %s changed balances by %s, but its description is %s"
-                  .formatted(id, describe(found), Objects.toString(transfer, "missing")));
-        });
+    postings.forEach((id, found) -> {
+      Delivery transfer = transfers.get(id);
+      tally.record(
+          transfer == null || !describe(found).equals(transfer.value()),
+          "transaction %s changed balances by %s, but its description is %s"
+              .formatted(id, describe(found), Objects.toString(transfer, "missing")));
+    });
     return tally.verdict();
   }
 }

@@ -157,12 +157,11 @@ public final class QueryChecker {
   private static List<Task> missed(Step query, int[] known, int[] newest) {
     return IntStream.range(0, known.length)
         .mapToObj(number -> new Task(number, known[number]))
-        .filter(
-            task ->
-                query.tasks.stream().anyMatch(found -> found.number() == task.number())
-                    ? query.versionOf(task.number()) < task.version()
-                    : task.status().equals(query.request().value())
-                        && newest[task.number()] <= task.version())
+        .filter(task ->
+            query.tasks.stream().anyMatch(found -> found.number() == task.number())
+                ? query.versionOf(task.number()) < task.version()
+                : task.status().equals(query.request().value())
+                    && newest[task.number()] <= task.version())
         .toList();
   }
 }

@@ -30,9 +30,8 @@ public final class Linearizability {
     long endNanos = bounds.analysisEndNanos();
     List<KeyFinding> findings = new ArrayList<>();
     callsByKey(history, spec)
-        .forEach(
-            (key, calls) ->
-                findings.add(new KeyChecker<>(key, calls, spec, bounds, endNanos).judge()));
+        .forEach((key, calls) ->
+            findings.add(new KeyChecker<>(key, calls, spec, bounds, endNanos).judge()));
     return findings;
   }
 
@@ -46,11 +45,10 @@ public final class Linearizability {
     for (Operation operation : history.operations()) {
       if (operation.end().type() != Event.Type.FAIL) {
         steps(history, spec, operation)
-            .forEach(
-                (key, step) ->
-                    byKey
-                        .computeIfAbsent(key, added -> new ArrayList<>())
-                        .add(new Call<>(operation, step)));
+            .forEach((key, step) ->
+                byKey
+                    .computeIfAbsent(key, added -> new ArrayList<>())
+                    .add(new Call<>(operation, step)));
       }
     }
     return byKey;

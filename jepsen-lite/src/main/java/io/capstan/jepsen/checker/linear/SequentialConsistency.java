@@ -91,11 +91,10 @@ public final class SequentialConsistency {
     private final List<Transitions<?, T>> transitions = new ArrayList<>();
 
     Keys(Map<String, List<Call<T>>> calls, Spec<T> spec) {
-      calls.forEach(
-          (key, onKey) -> {
-            numbers.put(key, transitions.size());
-            transitions.add(new Transitions<>(spec.model(onKey.stream().map(Call::step).toList())));
-          });
+      calls.forEach((key, onKey) -> {
+        numbers.put(key, transitions.size());
+        transitions.add(new Transitions<>(spec.model(onKey.stream().map(Call::step).toList())));
+      });
     }
 
     /** Returns each process's moves in order, plus one list per indeterminate operation. */

@@ -137,11 +137,10 @@ final class ZoneChecker {
     for (Cluster cluster : List.of(first, second)) {
       cluster.operations.stream()
           .sorted(Comparator.comparingInt(Operation::start))
-          .filter(
-              operation ->
-                  operation.start() <= cluster.writeStart
-                      || operation.finish() == cluster.firstEnd
-                      || operation.start() == cluster.lastStart)
+          .filter(operation ->
+              operation.start() <= cluster.writeStart
+                  || operation.finish() == cluster.firstEnd
+                  || operation.start() == cluster.lastStart)
           .forEach(conflict::add);
     }
     return Finding.invalid("two values " + how, conflict, 0);

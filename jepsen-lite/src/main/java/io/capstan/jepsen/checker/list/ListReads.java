@@ -40,11 +40,10 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
     }
     Tally prefixes = new Tally("reads of lists");
     Tally duplicates = new Tally("reads of lists");
-    readsByKey.forEach(
-        (key, reads) -> {
-          comparePrefixes(reads, prefixes);
-          countElements(reads, appendsByKey.getOrDefault(key, Map.of()), duplicates);
-        });
+    readsByKey.forEach((key, reads) -> {
+      comparePrefixes(reads, prefixes);
+      countElements(reads, appendsByKey.getOrDefault(key, Map.of()), duplicates);
+    });
     return new ListReads(prefixes.verdict(), duplicates.verdict());
   }
 

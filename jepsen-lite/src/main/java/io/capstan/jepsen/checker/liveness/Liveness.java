@@ -74,17 +74,16 @@ public final class Liveness {
     Liveness check = new Liveness(stalls);
     Map<String, List<Operation>> kinds = RequestKinds.group(operations);
     List<String> unjudged = new ArrayList<>(kinds.isEmpty() ? List.of("requests") : List.of());
-    kinds.forEach(
-        (kind, requests) -> {
-          if (!check.judgeKind(kind, requests, phases)) {
-            unjudged.add(kind);
-          }
-          // One operation can show a violation, but may be too rare to require evidence of.
-          Map<String, List<Operation>> parts = RequestKinds.byOperation(requests);
-          if (parts.size() > 1) {
-            parts.forEach((operation, part) -> check.judgeKind(operation, part, phases));
-          }
-        });
+    kinds.forEach((kind, requests) -> {
+      if (!check.judgeKind(kind, requests, phases)) {
+        unjudged.add(kind);
+      }
+      // One operation can show a violation, but may be too rare to require evidence of.
+      Map<String, List<Operation>> parts = RequestKinds.byOperation(requests);
+      if (parts.size() > 1) {
+        parts.forEach((operation, part) -> check.judgeKind(operation, part, phases));
+      }
+    });
     RequestKinds.byOperation(operations)
         .forEach((kind, requests) -> check.judgeContention(kind, requests, phases));
     RequestKinds.byOperation(RequestKinds.correctRefusals(operations))
@@ -167,10 +166,9 @@ public final class Liveness {
         List<Operation> winsAndLosses =
             requests.stream()
                 .filter(window::overlaps)
-                .filter(
-                    one ->
-                        one.acknowledged()
-                            || (one.invoke().node().equals(node) && RequestKinds.isContended(one)))
+                .filter(one ->
+                    one.acknowledged()
+                        || (one.invoke().node().equals(node) && RequestKinds.isContended(one)))
                 .sorted(Comparator.comparingLong(one -> one.end().nanos()))
                 .toList();
         judgeMisses(

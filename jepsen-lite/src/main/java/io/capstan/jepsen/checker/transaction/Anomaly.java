@@ -69,9 +69,8 @@ public record Anomaly(
     return Stream.concat(
             transactions.stream().map(one -> one.heading() + ": " + String.join(", ", one.steps())),
             cycle.stream()
-                .map(
-                    edge ->
-                        "%s -%s-> %s: %s".formatted(edge.from, edge.kind, edge.to, edge.reason)))
+                .map(edge ->
+                    "%s -%s-> %s: %s".formatted(edge.from, edge.kind, edge.to, edge.reason)))
         .toList();
   }
 }

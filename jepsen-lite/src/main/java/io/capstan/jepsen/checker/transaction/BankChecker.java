@@ -54,10 +54,9 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
       accounts.addAll(named.getOrDefault(bank.getKey(), Set.of()));
       for (Read read : reads) {
         problems(read, expected, accounts)
-            .forEach(
-                (type, problem) ->
-                    anomalies.computeIfAbsent(
-                        type, first -> anomaly(history, read.operation, type, problem)));
+            .forEach((type, problem) ->
+                anomalies.computeIfAbsent(
+                    type, first -> anomaly(history, read.operation, type, problem)));
       }
     }
     int count = banks.values().stream().mapToInt(List::size).sum();
@@ -165,15 +164,14 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
 
   private static Map<String, BigInteger> numbers(Map<String, Datum> fields) {
     Map<String, BigInteger> numbers = new LinkedHashMap<>();
-    fields.forEach(
-        (account, balance) -> {
-          String text = balance.plain();
-          if (text != null) {
-            numbers.put(
-                account,
-                new BigInteger(text.endsWith("N") ? text.substring(0, text.length() - 1) : text));
-          }
-        });
+    fields.forEach((account, balance) -> {
+      String text = balance.plain();
+      if (text != null) {
+        numbers.put(
+            account,
+            new BigInteger(text.endsWith("N") ? text.substring(0, text.length() - 1) : text));
+      }
+    });
     return numbers;
   }
 

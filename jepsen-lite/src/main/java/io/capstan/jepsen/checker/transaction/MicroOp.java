@@ -45,11 +45,10 @@ public record MicroOp(Verb verb, String key, List<String> values) {
   /** Formats operations on lists as an event value. Keys and elements must be EDN atoms. */
   public static String format(List<MicroOp> steps) {
     return steps.stream()
-        .map(
-            step ->
-                step.isRead()
-                    ? "[r %s [%s]]".formatted(step.key, String.join(" ", step.values))
-                    : "[append %s %s]".formatted(step.key, step.value()))
+        .map(step ->
+            step.isRead()
+                ? "[r %s [%s]]".formatted(step.key, String.join(" ", step.values))
+                : "[append %s %s]".formatted(step.key, step.value()))
         .collect(Collectors.joining(" ", "[", "]"));
   }
 

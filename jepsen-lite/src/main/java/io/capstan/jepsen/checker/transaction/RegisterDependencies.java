@@ -41,23 +41,19 @@ final class RegisterDependencies {
   List<Version> infer(boolean realTime) {
     graph.txns().forEach(txn -> txn.stepsByKey().forEach((key, steps) -> collect(txn, key, steps)));
     List<Version> all = new ArrayList<>();
-    readers.forEach(
-        (key, byValue) -> {
-          List<Writes.Write> installed = writes.installed(key);
-          graph.readersBeforeWriters(
-              key, byValue.getOrDefault(initial, List.of()), initial, installed);
-          List<Version> versions =
-              installed.stream()
-                  .map(
-                      write ->
-                          new Version(key, write, byValue.getOrDefault(write.value(), List.of())))
-                  .toList();
-          orderUpdates(versions);
-          if (realTime) {
-            orderByTime(versions);
-          }
-          all.addAll(versions);
-        });
+    readers.forEach((key, byValue) -> {
+      List<Writes.Write> installed = writes.installed(key);
+      graph.readersBeforeWriters(key, byValue.getOrDefault(initial, List.of()), initial, installed);
+      List<Version> versions =
+          installed.stream()
+              .map(write -> new Version(key, write, byValue.getOrDefault(write.value(), List.of())))
+              .toList();
+      orderUpdates(versions);
+      if (realTime) {
+        orderByTime(versions);
+      }
+      all.addAll(versions);
+    });
     return all;
   }
 
@@ -120,9 +116,8 @@ final class RegisterDependencies {
       Map.Entry<Integer, Writes.Write> next = earliestByStart.higherEntry(version.knownAt());
       if (next != null && next.getValue().txn().id() != version.write.txn().id()) {
         graph.writeWrite(version.key, version.write, next.getValue(), true);
-        version.readers.forEach(
-            reader ->
-                graph.readWrite(version.key, reader, version.write.value(), next.getValue(), true));
+        version.readers.forEach(reader ->
+            graph.readWrite(version.key, reader, version.write.value(), next.getValue(), true));
       }
     }
   }

@@ -25,9 +25,8 @@ record SingleListSpec(Function<Operation, List<MicroOp>> source) implements Spec
   private static TextStep combine(List<MicroOp> steps) {
     return ListSpec.combine(
         steps.stream()
-            .map(
-                step ->
-                    step.isRead() ? ListSpec.read(step.values()) : ListSpec.append(step.value()))
+            .map(step ->
+                step.isRead() ? ListSpec.read(step.values()) : ListSpec.append(step.value()))
             .toList());
   }
 

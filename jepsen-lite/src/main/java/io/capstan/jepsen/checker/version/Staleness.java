@@ -62,9 +62,8 @@ public record Staleness(List<Read> reads) {
     Map<String, List<Access>> writesByKey = new HashMap<>();
     accesses.stream()
         .filter(Access::write)
-        .forEach(
-            write ->
-                writesByKey.computeIfAbsent(write.key(), added -> new ArrayList<>()).add(write));
+        .forEach(write ->
+            writesByKey.computeIfAbsent(write.key(), added -> new ArrayList<>()).add(write));
     List<Read> reads = new ArrayList<>();
     for (Access access : accesses) {
       Seen seen = access.write() ? null : versions.seen(access);

@@ -90,10 +90,8 @@ record Labs(List<Lab> each) {
     return each.stream()
         .filter(lab -> lab.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CommandFailed.usage(
-                    "unknown lab '" + name + "'", suggestion(name) + "see: kv lab"));
+        .orElseThrow(() ->
+            CommandFailed.usage("unknown lab '" + name + "'", suggestion(name) + "see: kv lab"));
   }
 
   private String suggestion(String name) {

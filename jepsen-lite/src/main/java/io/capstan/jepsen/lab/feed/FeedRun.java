@@ -152,18 +152,17 @@ public final class FeedRun {
   private void startReaders(Sites sites, LoadDriver driver) {
     List<CachedReader> readers =
         Stream.concat(sites.nodes().stream(), Stream.of(Sites.REMOTE))
-            .map(
-                site ->
-                    new CachedReader(
+            .map(site ->
+                new CachedReader(
+                    site,
+                    sites.client(
                         site,
-                        sites.client(
-                            site,
-                            CapstanClient.builder()
-                                .onNearCacheWarning(run::report)
-                                .nearCache(KEYSPACE, CACHE_BYTES, cacheFault)),
-                        recorder,
-                        ids,
-                        fork()))
+                        CapstanClient.builder()
+                            .onNearCacheWarning(run::report)
+                            .nearCache(KEYSPACE, CACHE_BYTES, cacheFault)),
+                    recorder,
+                    ids,
+                    fork()))
             .toList();
     driver.startClosedLoop(
         READ_PAUSE,

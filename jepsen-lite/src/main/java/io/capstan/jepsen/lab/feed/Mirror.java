@@ -75,9 +75,8 @@ public final class Mirror implements AutoCloseable {
           Map<String, String> found = new HashMap<>();
           rows.with(RequestOptions.DEFAULT.withLevel(Level.STRONG))
               .scan(ScanRange.all())
-              .forEachRemaining(
-                  row ->
-                      found.put(new String(row.key(), UTF_8), new String(row.value(), ISO_8859_1)));
+              .forEachRemaining(row ->
+                  found.put(new String(row.key(), UTF_8), new String(row.value(), ISO_8859_1)));
           return found;
         });
   }
@@ -118,12 +117,11 @@ public final class Mirror implements AutoCloseable {
                 });
     return failure()
         .map(cause -> "the watch failed: " + cause)
-        .or(
-            () ->
-                ended
-                    ? Optional.empty()
-                    : Optional.of(
-                        "the watch did not catch up within " + CATCH_UP_MAX.toSeconds() + " s"))
+        .or(() ->
+            ended
+                ? Optional.empty()
+                : Optional.of(
+                    "the watch did not catch up within " + CATCH_UP_MAX.toSeconds() + " s"))
         .map(problem -> new Verdict(Verdict.Kind.INVALID, problem))
         .orElse(new Verdict(Verdict.Kind.VALID, events().size() + " events"));
   }
@@ -135,12 +133,11 @@ public final class Mirror implements AutoCloseable {
   private synchronized boolean hasReached(FeedBookmark end) {
     return !isScanning()
         && end.getCursorsList().stream()
-            .allMatch(
-                target ->
-                    FeedBookmarks.within(bookmark.getFeed(), FeedBookmarks.slices(target))
-                        .getCursorsList()
-                        .stream()
-                        .allMatch(cursor -> cursor.getPosition() >= target.getPosition()));
+            .allMatch(target ->
+                FeedBookmarks.within(bookmark.getFeed(), FeedBookmarks.slices(target))
+                    .getCursorsList()
+                    .stream()
+                    .allMatch(cursor -> cursor.getPosition() >= target.getPosition()));
   }
 
   /** Ends the current watch, and keeps the bookmark. */

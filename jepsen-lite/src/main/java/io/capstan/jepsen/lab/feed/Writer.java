@@ -84,12 +84,11 @@ final class Writer {
               List.of(expiring, register),
               value,
               () ->
-                  client.transact(
-                      tx -> {
-                        var unused = tx.get(FeedRun.KEYSPACE, bytes(expiring));
-                        tx.put(FeedRun.KEYSPACE, bytes(expiring), bytes(value), ttl);
-                        tx.put(FeedRun.KEYSPACE, bytes(register), bytes(value));
-                      }));
+                  client.transact(tx -> {
+                    var unused = tx.get(FeedRun.KEYSPACE, bytes(expiring));
+                    tx.put(FeedRun.KEYSPACE, bytes(expiring), bytes(value), ttl);
+                    tx.put(FeedRun.KEYSPACE, bytes(register), bytes(value));
+                  }));
       default -> transfer(TransferChecker.TRANSFER_PREFIX + value, random.nextBoolean());
     }
   }
@@ -121,11 +120,10 @@ final class Writer {
         List.of(key),
         value,
         () ->
-            client.transact(
-                tx -> {
-                  tx.put(FeedRun.KEYSPACE, bytes(key), bytes(value));
-                  tx.increment(FeedRun.KEYSPACE, empty, -1, Bounds.atLeast(0));
-                }));
+            client.transact(tx -> {
+              tx.put(FeedRun.KEYSPACE, bytes(key), bytes(value));
+              tx.increment(FeedRun.KEYSPACE, empty, -1, Bounds.atLeast(0));
+            }));
   }
 
   private void delete(String key) {
@@ -160,18 +158,16 @@ final class Writer {
         List.of(key),
         description,
         () ->
-            client.transact(
-                tx -> {
-                  if (byIncrements) {
-                    tx.increment(
-                        FeedRun.KEYSPACE, bytes(from), -amount, Bounds.atLeast(-OVERDRAFT));
-                    tx.increment(FeedRun.KEYSPACE, bytes(to), amount);
-                  } else {
-                    add(tx, from, -amount);
-                    add(tx, to, amount);
-                  }
-                  tx.put(FeedRun.KEYSPACE, bytes(key), bytes(description));
-                }));
+            client.transact(tx -> {
+              if (byIncrements) {
+                tx.increment(FeedRun.KEYSPACE, bytes(from), -amount, Bounds.atLeast(-OVERDRAFT));
+                tx.increment(FeedRun.KEYSPACE, bytes(to), amount);
+              } else {
+                add(tx, from, -amount);
+                add(tx, to, amount);
+              }
+              tx.put(FeedRun.KEYSPACE, bytes(key), bytes(description));
+            }));
   }
 
   private static void add(TransactionContext tx, String account, long amount) {

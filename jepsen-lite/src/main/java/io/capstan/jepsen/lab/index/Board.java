@@ -49,8 +49,8 @@ enum Board {
 
   static byte[] row(String board, Task task) {
     return """
-        {"task":%d,"version":%d,"board":"%3$s","status":"%4$s","labels":["%3$s","%3$s-%4$s"]}\
-        """
+    {"task":%d,"version":%d,"board":"%3$s","status":"%4$s","labels":["%3$s","%3$s-%4$s"]}\
+    """
         .formatted(task.number(), task.version(), board, task.status())
         .getBytes(UTF_8);
   }

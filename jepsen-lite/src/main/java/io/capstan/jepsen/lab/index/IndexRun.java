@@ -55,14 +55,13 @@ public final class IndexRun {
 
   /** Executes the run. The outcome's details have the verdict of each check. */
   public Outcome execute() throws IOException {
-    run.onCluster(
-        faults -> {
-          try {
-            run(faults, connect(faults.start()));
-          } finally {
-            clients.forEach(CapstanClient::close);
-          }
-        });
+    run.onCluster(faults -> {
+      try {
+        run(faults, connect(faults.start()));
+      } finally {
+        clients.forEach(CapstanClient::close);
+      }
+    });
     List<Operation> operations = Operation.of(recorder.events());
     run.addAll(QueryChecker.check(operations));
     run.add("errors", checkErrors(operations));

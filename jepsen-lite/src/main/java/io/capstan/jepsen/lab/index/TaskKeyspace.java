@@ -51,12 +51,11 @@ final class TaskKeyspace {
     }
     for (Board board : Board.values()) {
       loading()
-          .run(
-              tx -> {
-                for (int number = 0; number < Task.PER_BOARD; number++) {
-                  tx.put(Board.KEYSPACE, board.key(number), board.row(new Task(number, 0)));
-                }
-              });
+          .run(tx -> {
+            for (int number = 0; number < Task.PER_BOARD; number++) {
+              tx.put(Board.KEYSPACE, board.key(number), board.row(new Task(number, 0)));
+            }
+          });
     }
     if (!buildAll().stream().allMatch(IndexStatus::getReady)) {
       throw new IllegalStateException("the indexes were not built within " + BUILD_MAX);
@@ -66,13 +65,12 @@ final class TaskKeyspace {
   /** Writes rows that sort before and between the boards, so that a cursor divides the tasks. */
   private void putFiller(int first) {
     loading()
-        .run(
-            tx -> {
-              for (int i = first; i < first + ROWS_PER_TRANSACTION; i++) {
-                byte[] key = ((i % 2 == 0 ? "filler/" : "trailer/") + i).getBytes(UTF_8);
-                tx.put(Board.KEYSPACE, key, Board.row("filler", new Task(i, 0)));
-              }
-            });
+        .run(tx -> {
+          for (int i = first; i < first + ROWS_PER_TRANSACTION; i++) {
+            byte[] key = ((i % 2 == 0 ? "filler/" : "trailer/") + i).getBytes(UTF_8);
+            tx.put(Board.KEYSPACE, key, Board.row("filler", new Task(i, 0)));
+          }
+        });
   }
 
   private Transactions loading() {

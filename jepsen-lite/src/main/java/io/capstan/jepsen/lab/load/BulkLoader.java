@@ -48,11 +48,10 @@ public record BulkLoader(int inFlight, Duration limit) {
     }
     return write
         .apply(number)
-        .whenComplete(
-            (answer, failure) -> {
-              if (failure != null) {
-                left.add(number);
-              }
-            });
+        .whenComplete((answer, failure) -> {
+          if (failure != null) {
+            left.add(number);
+          }
+        });
   }
 }

@@ -61,18 +61,17 @@ public final class CacheTraffic {
       return CompletableFuture.completedFuture(true);
     }
     return rows.get(key(row))
-        .thenAccept(
-            answer -> {
-              if (ticker.nanos() - untilNanos < 0) {
-                checked.incrementAndGet();
-                if (answer
-                    .value()
-                    .filter(found -> Arrays.equals(found.bytes(), value(row)))
-                    .isEmpty()) {
-                  missing.incrementAndGet();
-                }
-              }
-            });
+        .thenAccept(answer -> {
+          if (ticker.nanos() - untilNanos < 0) {
+            checked.incrementAndGet();
+            if (answer
+                .value()
+                .filter(found -> Arrays.equals(found.bytes(), value(row)))
+                .isEmpty()) {
+              missing.incrementAndGet();
+            }
+          }
+        });
   }
 
   /** Returns the number of acknowledged puts. */

@@ -62,14 +62,13 @@ public final class CheckedLoad implements AutoCloseable {
   private CompletionStage<?> send(String key) {
     unserved.put(key, "no response");
     return writeAndRead(key)
-        .whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                unserved.remove(key);
-              } else {
-                unserved.put(key, String.valueOf(Futures.unwrap(failure).getMessage()));
-              }
-            });
+        .whenComplete((value, failure) -> {
+          if (failure == null) {
+            unserved.remove(key);
+          } else {
+            unserved.put(key, String.valueOf(Futures.unwrap(failure).getMessage()));
+          }
+        });
   }
 
   private CompletionStage<?> writeAndRead(String key) {
@@ -78,11 +77,9 @@ public final class CheckedLoad implements AutoCloseable {
         .write(key, 1)
         .whenComplete((written, failure) -> longestWriteNanos.accumulate(ticker.nanos() - start))
         .thenCompose(written -> rows.async().get(key.getBytes(UTF_8)))
-        .thenApply(
-            read ->
-                read.value()
-                    .orElseThrow(
-                        () -> new IllegalStateException(key + " was absent after its write")));
+        .thenApply(read ->
+            read.value()
+                .orElseThrow(() -> new IllegalStateException(key + " was absent after its write")));
   }
 
   /** Returns the highest latency of the writes that have ended since the previous call. */

@@ -175,12 +175,9 @@ public final class DeletingClients {
    */
   public void readAll() {
     keys()
-        .forEach(
-            key ->
-                check(
-                    key,
-                    elapsedSeconds(),
-                    Retried.get(key.name() + " is read", () -> readValue(key))));
+        .forEach(key ->
+            check(
+                key, elapsedSeconds(), Retried.get(key.name() + " is read", () -> readValue(key))));
   }
 
   /** Returns the number of keys that are definitely deleted. Call after {@link #stop}. */

@@ -48,11 +48,10 @@ public final class Ledger {
   public CompletionStage<?> write(String key, long version) {
     sent.put(key, version);
     return put.apply(key.getBytes(UTF_8), (version + padding).getBytes(UTF_8))
-        .thenRun(
-            () -> {
-              acknowledged.merge(key, version, Math::max);
-              acknowledgments.increment();
-            });
+        .thenRun(() -> {
+          acknowledged.merge(key, version, Math::max);
+          acknowledgments.increment();
+        });
   }
 
   /**
@@ -94,18 +93,17 @@ public final class Ledger {
   public List<String> lost(Map<String, byte[]> found) {
     List<String> lost = new ArrayList<>();
     new TreeMap<>(sent)
-        .forEach(
-            (key, lastSent) -> {
-              byte[] value = found.get(key);
-              Long stored = Longs.tryParse(value == null ? "0" : new String(value, UTF_8).strip());
-              long lastAcknowledged = acknowledged.getOrDefault(key, 0L);
-              if (stored == null || stored < lastAcknowledged || stored > lastSent) {
-                String actual = stored == null ? "a corrupt value" : stored.toString();
-                lost.add(
-                    "%s has %s, acknowledged %d of %d"
-                        .formatted(key, actual, lastAcknowledged, lastSent));
-              }
-            });
+        .forEach((key, lastSent) -> {
+          byte[] value = found.get(key);
+          Long stored = Longs.tryParse(value == null ? "0" : new String(value, UTF_8).strip());
+          long lastAcknowledged = acknowledged.getOrDefault(key, 0L);
+          if (stored == null || stored < lastAcknowledged || stored > lastSent) {
+            String actual = stored == null ? "a corrupt value" : stored.toString();
+            lost.add(
+                "%s has %s, acknowledged %d of %d"
+                    .formatted(key, actual, lastAcknowledged, lastSent));
+          }
+        });
     return lost;
   }
 }

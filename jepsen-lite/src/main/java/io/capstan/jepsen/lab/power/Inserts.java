@@ -75,13 +75,12 @@ final class Inserts implements AutoCloseable {
   void awaitProgress() {
     Map<String, Long> goals = new TreeMap<>();
     ledgers.forEach((name, each) -> goals.put(name, each.acknowledged() + WRITES_BETWEEN_FAILURES));
-    goals.forEach(
-        (name, goal) ->
-            Await.system()
-                .until(
-                    () -> name + " accepts writes",
-                    RESUME_MAX,
-                    () -> ledger(name).acknowledged() >= goal));
+    goals.forEach((name, goal) ->
+        Await.system()
+            .until(
+                () -> name + " accepts writes",
+                RESUME_MAX,
+                () -> ledger(name).acknowledged() >= goal));
   }
 
   Ledger ledger(String keyspace) {

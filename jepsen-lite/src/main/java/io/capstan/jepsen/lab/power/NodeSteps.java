@@ -92,9 +92,8 @@ record NodeSteps(LabCluster cluster, Inserts inserts, Failures failures) {
         receiver.id() + " ingests a file",
         () ->
             Failures.files(rows)
-                .anyMatch(
-                    file ->
-                        file.getName().endsWith(".sst") && file.length() > SLICE_FILE_BYTES_MIN));
+                .anyMatch(file ->
+                    file.getName().endsWith(".sst") && file.length() > SLICE_FILE_BYTES_MIN));
     failures.pauseUpTo(300);
     failures.expectRunning("rebuild", Files.exists(rows.resolveSibling("eventual.lost")));
     failures.powerOffAll();

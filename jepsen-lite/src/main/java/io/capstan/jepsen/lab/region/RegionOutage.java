@@ -73,10 +73,9 @@ public record RegionOutage(RegionalCluster cluster, Findings findings) {
     LoadDriver writers = new LoadDriver("lab-strong-writers");
     for (String region : List.of(cluster.second(), cluster.last())) {
       for (byte[] key : keyInEachShard()) {
-        writers.start(
-            () ->
-                Retried.get(
-                    "a STRONG write from " + region, () -> cluster.strong(region).put(key, key)));
+        writers.start(() ->
+            Retried.get(
+                "a STRONG write from " + region, () -> cluster.strong(region).put(key, key)));
       }
     }
     writers.stop();
@@ -165,10 +164,8 @@ public record RegionOutage(RegionalCluster cluster, Findings findings) {
     findings.checkNone(
         name,
         cluster.layout.regions().stream()
-            .flatMap(
-                region ->
-                    Stream.of(ledgers)
-                        .flatMap(ledger -> ledger.lost(cluster.local(region)).stream()))
+            .flatMap(region ->
+                Stream.of(ledgers).flatMap(ledger -> ledger.lost(cluster.local(region)).stream()))
             .toList());
   }
 }

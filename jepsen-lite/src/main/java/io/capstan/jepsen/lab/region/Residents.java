@@ -65,14 +65,13 @@ record Residents(RegionalCluster cluster) {
     requireAllFresh(
         Stream.generate(() -> cluster.local(cluster.home()).async())
             .limit(CALLERS_ON_ONE_KEY)
-            .map(
-                rows ->
-                    rows.put(key, value)
-                        .thenCompose(done -> rows.get(key))
-                        .thenApply(
-                            read -> read.value().filter(row -> Arrays.equals(row.bytes(), value)))
-                        .thenApply(Optional::isPresent)
-                        .toCompletableFuture())
+            .map(rows ->
+                rows.put(key, value)
+                    .thenCompose(done -> rows.get(key))
+                    .thenApply(
+                        read -> read.value().filter(row -> Arrays.equals(row.bytes(), value)))
+                    .thenApply(Optional::isPresent)
+                    .toCompletableFuture())
             .toList());
   }
 

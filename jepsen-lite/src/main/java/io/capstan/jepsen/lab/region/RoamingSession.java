@@ -61,10 +61,9 @@ final class RoamingSession {
                 () -> rows.get(written.get(written.size() - 1)).value().isPresent(),
                 () -> rows.batchGet(written).value().stream().allMatch(Optional::isPresent),
                 () -> Iterators.size(rows.scan(range)) == written.size())
-            .map(
-                read ->
-                    CompletableFuture.supplyAsync(
-                        () -> outcome(read), task -> Threads.start("lab-roaming", task)))
+            .map(read ->
+                CompletableFuture.supplyAsync(
+                    () -> outcome(read), task -> Threads.start("lab-roaming", task)))
             .toList()
             .stream()
             .map(CompletableFuture::join)

@@ -296,15 +296,14 @@ public final class BrokenLabs {
                       TreeMap::new,
                       Collectors.toList()));
       List<String> objections = new ArrayList<>();
-      modes.forEach(
-          (mode, seeds) -> {
-            long found = seeds.stream().filter(BrokenLab::foundInTime).count();
-            if (found < seeds.size() - seeds.size() / 10) {
-              objections.add(
-                  "%s detected within %d s by %d of %d seeds"
-                      .formatted(mode, FOUND_WITHIN.toSeconds(), found, seeds.size()));
-            }
-          });
+      modes.forEach((mode, seeds) -> {
+        long found = seeds.stream().filter(BrokenLab::foundInTime).count();
+        if (found < seeds.size() - seeds.size() / 10) {
+          objections.add(
+              "%s detected within %d s by %d of %d seeds"
+                  .formatted(mode, FOUND_WITHIN.toSeconds(), found, seeds.size()));
+        }
+      });
       return objections;
     }
 

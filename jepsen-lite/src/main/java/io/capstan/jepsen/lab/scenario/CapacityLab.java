@@ -76,20 +76,18 @@ public final class CapacityLab implements Lab {
     var three = new CapacityRun(3, settings, report).run(context.directory().resolve("3"), capped);
     var six = new CapacityRun(6, settings, report).run(context.directory().resolve("6"), capped);
     List<String> problems = new ArrayList<>();
-    three.forEach(
-        (workload, small) -> {
-          CapacityRun.Sample large = Objects.requireNonNull(six.get(workload));
-          double byThroughput = large.perSecond() / small.perSecond();
-          double byCpu = small.busiestMicros() / large.busiestMicros();
-          report.put(workload + "_throughput_ratio", byThroughput);
-          report.put(workload + "_cpu_ratio", byCpu);
-          if (Stream.of(small, large)
-              .anyMatch(each -> each.failures() > 0 || each.operations() == 0)) {
-            problems.add(workload + " had failed requests, or served none");
-          } else if (!brief && (capped ? byThroughput : byCpu) < RATIO_MIN) {
-            problems.add(workload + " scales by less than " + RATIO_MIN);
-          }
-        });
+    three.forEach((workload, small) -> {
+      CapacityRun.Sample large = Objects.requireNonNull(six.get(workload));
+      double byThroughput = large.perSecond() / small.perSecond();
+      double byCpu = small.busiestMicros() / large.busiestMicros();
+      report.put(workload + "_throughput_ratio", byThroughput);
+      report.put(workload + "_cpu_ratio", byCpu);
+      if (Stream.of(small, large).anyMatch(each -> each.failures() > 0 || each.operations() == 0)) {
+        problems.add(workload + " had failed requests, or served none");
+      } else if (!brief && (capped ? byThroughput : byCpu) < RATIO_MIN) {
+        problems.add(workload + " scales by less than " + RATIO_MIN);
+      }
+    });
     return report.outcome(
         Stream.concat(three.values().stream(), six.values().stream())
             .mapToLong(CapacityRun.Sample::operations)

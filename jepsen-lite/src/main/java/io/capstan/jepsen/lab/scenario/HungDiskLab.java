@@ -116,12 +116,9 @@ public final class HungDiskLab implements LivenessLab {
           .keyspaceAsync(keyspace)
           .with(RequestOptions.DEFAULT.withDeadline(Liveness.BOUND))
           .put(("k" + number / 2 % KEYS).getBytes(UTF_8), new byte[VALUE_BYTES])
-          .whenComplete(
-              (answer, failure) ->
-                  longestNanos.merge(
-                      keyspace,
-                      failure == null ? ticker.nanos() - sent : Long.MAX_VALUE,
-                      Math::max));
+          .whenComplete((answer, failure) ->
+              longestNanos.merge(
+                  keyspace, failure == null ? ticker.nanos() - sent : Long.MAX_VALUE, Math::max));
     }
 
     private void hang(String leader) throws IOException, InterruptedException {

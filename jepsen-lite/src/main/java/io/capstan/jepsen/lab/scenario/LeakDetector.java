@@ -31,9 +31,8 @@ final class LeakDetector {
   /** Returns the maxima of the second and last quarters for each quantity. */
   Map<String, String> summary() {
     Map<String, String> summary = new TreeMap<>();
-    samples.forEach(
-        (name, series) ->
-            summary.put(name, secondQuarterMax(series) + " to " + lastQuarterMax(series)));
+    samples.forEach((name, series) ->
+        summary.put(name, secondQuarterMax(series) + " to " + lastQuarterMax(series)));
     return summary;
   }
 

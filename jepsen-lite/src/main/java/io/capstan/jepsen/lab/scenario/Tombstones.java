@@ -51,11 +51,10 @@ record Tombstones(LabCluster cluster) {
 
   private boolean areShown(long rows) {
     return cluster.nodes().nodes().stream()
-        .allMatch(
-            node -> {
-              long shown = cluster.metric(node, DELETED);
-              return shown > 0 && shown + cluster.metric(node, PURGED) >= rows;
-            });
+        .allMatch(node -> {
+          long shown = cluster.metric(node, DELETED);
+          return shown > 0 && shown + cluster.metric(node, PURGED) >= rows;
+        });
   }
 
   /** Waits until no tombstones remain. Returns false on timeout. */

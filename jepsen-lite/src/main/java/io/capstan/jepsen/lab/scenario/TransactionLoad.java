@@ -47,10 +47,9 @@ record TransactionLoad(
   static void inParallel(int threads, IntConsumer task) {
     CompletableFuture.allOf(
             IntStream.range(0, threads)
-                .mapToObj(
-                    i ->
-                        CompletableFuture.runAsync(
-                            () -> task.accept(i), work -> Threads.start("transactions-" + i, work)))
+                .mapToObj(i ->
+                    CompletableFuture.runAsync(
+                        () -> task.accept(i), work -> Threads.start("transactions-" + i, work)))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
   }

@@ -97,12 +97,11 @@ final class TransactionLoads implements AutoCloseable {
       int to = from + random.nextInt(1, ACCOUNTS);
       clients
           .apply(caller)
-          .transact(
-              tx -> {
-                onRun.run();
-                addition.add(tx, accounts.key(from), -1);
-                addition.add(tx, accounts.key(to), 1);
-              });
+          .transact(tx -> {
+            onRun.run();
+            addition.add(tx, accounts.key(from), -1);
+            addition.add(tx, accounts.key(to), 1);
+          });
     };
   }
 
@@ -141,12 +140,11 @@ final class TransactionLoads implements AutoCloseable {
     TransferAccounts stock = TransferAccounts.named("stock", BUYERS, view);
     return (caller, random, onRun) -> {
       byte[] order = ("order" + orders.incrementAndGet()).getBytes(UTF_8);
-      client.transact(
-          tx -> {
-            onRun.run();
-            addition.add(tx, stock.key(item.applyAsInt(caller)), -1);
-            tx.put(KEYSPACE, order, order);
-          });
+      client.transact(tx -> {
+        onRun.run();
+        addition.add(tx, stock.key(item.applyAsInt(caller)), -1);
+        tx.put(KEYSPACE, order, order);
+      });
     };
   }
 

@@ -31,20 +31,18 @@ record TransferAccounts(List<byte[]> keys) {
   }
 
   void writeTwo(CapstanClient client, int first, int second) {
-    client.transact(
-        tx -> {
-          tx.put(KEYSPACE, key(first), encode(0));
-          tx.put(KEYSPACE, key(second), encode(0));
-        });
+    client.transact(tx -> {
+      tx.put(KEYSPACE, key(first), encode(0));
+      tx.put(KEYSPACE, key(second), encode(0));
+    });
   }
 
   /** Reads two accounts, one after the other, and moves one unit between them. */
   void transfer(CapstanClient client, int from, int to) {
-    client.transact(
-        tx -> {
-          add(tx, key(from), -1);
-          add(tx, key(to), 1);
-        });
+    client.transact(tx -> {
+      add(tx, key(from), -1);
+      add(tx, key(to), 1);
+    });
   }
 
   long total(CapstanClient client) {

@@ -74,10 +74,9 @@ public final class DockerNetwork implements FaultyNetwork {
    */
   public DockerNetwork(RandomGenerator random, Ticker ticker) {
     unavailable()
-        .ifPresent(
-            reason -> {
-              throw new DockerException(reason);
-            });
+        .ifPresent(reason -> {
+          throw new DockerException(reason);
+        });
     RunResources.removeAbandoned();
     resources = new RunResources("%06x".formatted(random.nextInt(TAG_SPACE)));
     atExit = Threads.daemon("remove-containers", resources::remove);

@@ -140,19 +140,16 @@ public final class LinkProxies implements AutoCloseable {
 
   private void listen(Place from, Place to, LinkGate toNode, LinkGate fromNode) {
     to.ports()
-        .forEach(
-            (port, target) -> {
-              InetSocketAddress next =
-                  messages ? startMessageProxy(target, toNode, fromNode) : target;
-              ProxiedPort proxied = new ProxiedPort(eventLoop, next, toNode, fromNode);
-              run(
-                  () -> {
-                    proxies.put(new Route(from.node(), to.node(), port), proxied);
-                    toNode.watch(proxied::followLinks);
-                    fromNode.watch(proxied::followLinks);
-                    proxied.followLinks(); // The links may already be cut.
-                  });
-            });
+        .forEach((port, target) -> {
+          InetSocketAddress next = messages ? startMessageProxy(target, toNode, fromNode) : target;
+          ProxiedPort proxied = new ProxiedPort(eventLoop, next, toNode, fromNode);
+          run(() -> {
+            proxies.put(new Route(from.node(), to.node(), port), proxied);
+            toNode.watch(proxied::followLinks);
+            fromNode.watch(proxied::followLinks);
+            proxied.followLinks(); // The links may already be cut.
+          });
+        });
   }
 
   /** Starts a message-level proxy in front of {@code target} and returns the proxy's address. */
@@ -275,11 +272,10 @@ public final class LinkProxies implements AutoCloseable {
   /** Implements {@link FaultyNetwork#dropConnections} for all ports but one. */
   DroppedConnections dropConnectionsExcept(int sparedPort) {
     DroppedConnections dropped = new DroppedConnections();
-    run(
-        () ->
-            proxies.entrySet().stream()
-                .filter(proxy -> proxy.getKey().port() != sparedPort)
-                .forEach(proxy -> proxy.getValue().dropConnections(dropped)));
+    run(() ->
+        proxies.entrySet().stream()
+            .filter(proxy -> proxy.getKey().port() != sparedPort)
+            .forEach(proxy -> proxy.getValue().dropConnections(dropped)));
     return dropped;
   }
 

@@ -88,11 +88,10 @@ final class Pipe extends ChannelInboundHandlerAdapter {
       Sockets.close(context.channel());
     } else {
       // Shutting down the output would discard the writes that are still queued.
-      link.pass(
-          () ->
-              Sockets.whenDone(
-                  target.writeAndFlush(Unpooled.EMPTY_BUFFER),
-                  flushed -> end((SocketChannel) context.channel())));
+      link.pass(() ->
+          Sockets.whenDone(
+              target.writeAndFlush(Unpooled.EMPTY_BUFFER),
+              flushed -> end((SocketChannel) context.channel())));
     }
   }
 

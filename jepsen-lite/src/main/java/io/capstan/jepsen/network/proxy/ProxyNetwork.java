@@ -263,12 +263,11 @@ public final class ProxyNetwork implements FaultyNetwork {
   @Override
   public Map<Link, Canary> canaries() {
     Map<Link, Canary> newest = new HashMap<>(canaries.newest());
-    newest.replaceAll(
-        (link, canary) ->
-            new Canary(
-                canary.arrivedNanos(),
-                canary.travelledNanos() - latency(link).toNanos(),
-                canary.arrived()));
+    newest.replaceAll((link, canary) ->
+        new Canary(
+            canary.arrivedNanos(),
+            canary.travelledNanos() - latency(link).toNanos(),
+            canary.arrived()));
     return newest;
   }
 

@@ -92,12 +92,11 @@ final class Sockets {
 
   /** Rethrows the failure of an event loop task in a listener, so that Netty logs it. */
   static void logFailure(Future<?> task) {
-    task.addListener(
-        done -> {
-          if (!done.isCancelled()) {
-            done.sync();
-          }
-        });
+    task.addListener(done -> {
+      if (!done.isCancelled()) {
+        done.sync();
+      }
+    });
   }
 
   /** Adds a listener, whose own exceptions Netty logs. */

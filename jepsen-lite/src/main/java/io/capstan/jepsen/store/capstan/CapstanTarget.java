@@ -297,11 +297,10 @@ public final class CapstanTarget implements Target {
   private synchronized EtcdNodes etcdApi() {
     if (etcdApi == null) {
       etcdApi =
-          new EtcdNodes(
-              node ->
-                  network.hostOf(node)
-                      + ":"
-                      + cluster.node(node).plan().settings().get(NodePlan.ETCD_PORT));
+          new EtcdNodes(node ->
+              network.hostOf(node)
+                  + ":"
+                  + cluster.node(node).plan().settings().get(NodePlan.ETCD_PORT));
     }
     return etcdApi;
   }
@@ -341,11 +340,10 @@ public final class CapstanTarget implements Target {
   }
 
   private ClientPool newPool(String lane) {
-    return new ClientPool(
-        node ->
-            CapstanLanes.usesOneSeed(lane)
-                ? confinedClient(node, CapstanClient.builder())
-                : colocatedClient(node, CapstanClient.builder()));
+    return new ClientPool(node ->
+        CapstanLanes.usesOneSeed(lane)
+            ? confinedClient(node, CapstanClient.builder())
+            : colocatedClient(node, CapstanClient.builder()));
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
@@ -466,10 +464,9 @@ public final class CapstanTarget implements Target {
       case RESTORE -> Optional.of(new RestoredCopy(adminClient, cluster, id));
       case REJOIN -> Optional.of(new Rejoin(adminClient, cluster, id));
       case SWITCH ->
-          withSpare(
-              () ->
-                  new KillAtSwitch(
-                      adminClient, members, cluster, id, this::leader, switches.getAndIncrement()));
+          withSpare(() ->
+              new KillAtSwitch(
+                  adminClient, members, cluster, id, this::leader, switches.getAndIncrement()));
       case DRAIN -> withSpare(() -> SpareChange.drain(adminClient, members, id));
       case WEIGHT -> withSpare(() -> SpareChange.weight(adminClient, members, id));
       case DISK_LOST -> withSpare(() -> SpareChange.diskLost(adminClient, members, id, cluster));

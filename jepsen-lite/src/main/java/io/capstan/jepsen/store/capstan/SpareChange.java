@@ -39,12 +39,11 @@ abstract class SpareChange implements NodeChange {
     GetClusterResponse now = client.cluster().toCompletableFuture().join().toProto();
     Stream<List<String>> groups =
         Stream.concat(ShardLayout.of(now).shards().stream(), Stream.of(now.getMetadataGroup()))
-            .flatMap(
-                group ->
-                    Stream.of(
-                        group.getReplicasList(),
-                        group.getNextReplicasList(),
-                        group.getPlannedReplicasList()));
+            .flatMap(group ->
+                Stream.of(
+                    group.getReplicasList(),
+                    group.getNextReplicasList(),
+                    group.getPlannedReplicasList()));
     Stream<List<String>> slices =
         now.getSliceReplicasList().stream()
             .flatMap(slice -> Stream.of(slice.getReplicasList(), slice.getPlannedReplicasList()));

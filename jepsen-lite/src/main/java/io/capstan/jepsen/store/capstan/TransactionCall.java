@@ -128,11 +128,10 @@ record TransactionCall(
   /** Leaves a retry empty, so that the history shows the first attempt as aborted. */
   private Reply attempt(List<MicroOp> steps) {
     AtomicBoolean attempted = new AtomicBoolean();
-    return transact(
-        tx ->
-            attempted.getAndSet(true)
-                ? CONFLICT
-                : ok(steps.stream().map(step -> apply(tx, step)).toList()));
+    return transact(tx ->
+        attempted.getAndSet(true)
+            ? CONFLICT
+            : ok(steps.stream().map(step -> apply(tx, step)).toList()));
   }
 
   private MicroOp apply(TransactionContext tx, MicroOp step) {
@@ -190,16 +189,15 @@ record TransactionCall(
     String from = arguments.get(0);
     String to = arguments.get(1);
     long amount = Long.parseLong(arguments.get(2));
-    return transact(
-        tx -> {
-          long left = balance(tx.get(keyspace(from), key(from))) - amount;
-          if (left < 0) {
-            return OVERDRAWN;
-          }
-          setBalance(tx, from, left);
-          setBalance(tx, to, balance(tx.get(keyspace(to), key(to))) + amount);
-          return Reply.ok(request.value(), "", receipt(List.of(from, to)));
-        });
+    return transact(tx -> {
+      long left = balance(tx.get(keyspace(from), key(from))) - amount;
+      if (left < 0) {
+        return OVERDRAWN;
+      }
+      setBalance(tx, from, left);
+      setBalance(tx, to, balance(tx.get(keyspace(to), key(to))) + amount);
+      return Reply.ok(request.value(), "", receipt(List.of(from, to)));
+    });
   }
 
   private Reply transferByIncrements(List<String> arguments) {
@@ -207,12 +205,11 @@ record TransactionCall(
     String to = arguments.get(1);
     long amount = Long.parseLong(arguments.get(2));
     try {
-      return transact(
-          tx -> {
-            tx.increment(keyspace(from), key(from), -amount, Bounds.atLeast(-OPENING_BALANCE));
-            tx.increment(keyspace(to), key(to), amount);
-            return Reply.ok(request.value(), "", receipt(List.of(from, to)));
-          });
+      return transact(tx -> {
+        tx.increment(keyspace(from), key(from), -amount, Bounds.atLeast(-OPENING_BALANCE));
+        tx.increment(keyspace(to), key(to), amount);
+        return Reply.ok(request.value(), "", receipt(List.of(from, to)));
+      });
     } catch (OutOfBoundsException e) {
       return OVERDRAWN;
     }
@@ -243,11 +240,10 @@ record TransactionCall(
     List<Optional<byte[]>> rows =
         byKeyspace.size() == 1
             ? multiGet(accounts)
-            : transact(
-                tx ->
-                    byKeyspace.entrySet().stream()
-                        .flatMap(part -> tx.getAll(part.getKey(), keys(part.getValue())).stream())
-                        .toList());
+            : transact(tx ->
+                byKeyspace.entrySet().stream()
+                    .flatMap(part -> tx.getAll(part.getKey(), keys(part.getValue())).stream())
+                    .toList());
     return balances(accounts, rows);
   }
 

@@ -189,13 +189,12 @@ final class EtcdClient implements StoreClient {
           value == null
               ? RequestOp.newBuilder().setRequestDeleteRange(delete())
               : RequestOp.newBuilder().setRequestPut(put(key, value));
-      return send(
-          kv ->
-              kv.txn(
-                  TxnRequest.newBuilder()
-                      .addCompare(comparison.setKey(key))
-                      .addSuccess(write)
-                      .build()));
+      return send(kv ->
+          kv.txn(
+              TxnRequest.newBuilder()
+                  .addCompare(comparison.setKey(key))
+                  .addSuccess(write)
+                  .build()));
     }
 
     private DeleteRangeRequest delete() {

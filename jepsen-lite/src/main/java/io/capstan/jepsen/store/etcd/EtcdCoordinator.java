@@ -63,9 +63,8 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
   public boolean renew(long lease) {
     LeaseKeepAliveRequest renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
     return call(channel ->
-                ClientCalls.blockingUnaryCall(
-                    channel.newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT),
-                    renewal))
+            ClientCalls.blockingUnaryCall(
+                channel.newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT), renewal))
             .getTTL()
         > 0;
   }
@@ -74,17 +73,16 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
   public void revoke(long lease) {
     LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
     boolean unused =
-        call(
-            channel -> {
-              try {
-                return LeaseGrpc.newBlockingStub(channel).leaseRevoke(revoke).hasHeader();
-              } catch (StatusRuntimeException e) {
-                if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
-                  throw e;
-                }
-                return false;
-              }
-            });
+        call(channel -> {
+          try {
+            return LeaseGrpc.newBlockingStub(channel).leaseRevoke(revoke).hasHeader();
+          } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+              throw e;
+            }
+            return false;
+          }
+        });
   }
 
   /**
@@ -96,9 +94,8 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
     LockRequest lock = LockRequest.newBuilder().setName(bytes(name)).setLease(lease).build();
     ByteString key = call(channel -> LockGrpc.newBlockingStub(channel).lock(lock)).getKey();
     return first(RangeRequest.newBuilder().setKey(key))
-        .orElseThrow(
-            () ->
-                EtcdException.of(Status.NOT_FOUND.withDescription("the lock's lease has expired")))
+        .orElseThrow(() ->
+            EtcdException.of(Status.NOT_FOUND.withDescription("the lock's lease has expired")))
         .getCreateRevision();
   }
 

@@ -200,11 +200,10 @@ public final class EtcdTarget implements Target {
                         MaintenanceGrpc.newBlockingStub(channel)
                             .status(StatusRequest.getDefaultInstance())),
             task -> Threads.start("jepsen-etcd-status", task))
-        .thenApply(
-            (StatusResponse status) ->
-                status.getLeader() == status.getHeader().getMemberId()
-                    ? OptionalLong.of(status.getRaftTerm())
-                    : OptionalLong.empty())
+        .thenApply((StatusResponse status) ->
+            status.getLeader() == status.getHeader().getMemberId()
+                ? OptionalLong.of(status.getRaftTerm())
+                : OptionalLong.empty())
         .exceptionally(unreachable -> OptionalLong.empty());
   }
 
@@ -280,14 +279,13 @@ public final class EtcdTarget implements Target {
   public boolean isSettled() {
     try {
       return members.all().stream()
-              .map(
-                  node ->
-                      api.call(
-                          node.id(),
-                          STATUS_TIMEOUT,
-                          channel ->
-                              MaintenanceGrpc.newBlockingStub(channel)
-                                  .hashKV(HashKVRequest.getDefaultInstance())))
+              .map(node ->
+                  api.call(
+                      node.id(),
+                      STATUS_TIMEOUT,
+                      channel ->
+                          MaintenanceGrpc.newBlockingStub(channel)
+                              .hashKV(HashKVRequest.getDefaultInstance())))
               .map(held -> held.getHeader().getRevision() + " " + held.getHash())
               .distinct()
               .count()

@@ -210,14 +210,10 @@ class LinearizabilityTest {
     String log =
         List.of(events.split(";", -1)).stream()
             .map(event -> event.strip().split(" ", 4))
-            .map(
-                event ->
-                    "jepsen.util - %s :%s :%s %s"
-                        .formatted(
-                            event[0],
-                            event[1].equals("i") ? "invoke" : event[1],
-                            event[2],
-                            event[3]))
+            .map(event ->
+                "jepsen.util - %s :%s :%s %s"
+                    .formatted(
+                        event[0], event[1].equals("i") ? "invoke" : event[1], event[2], event[3]))
             .collect(Collectors.joining("\n"));
     return HistoryReader.read(new StringReader(log), Format.LOG);
   }

@@ -40,13 +40,12 @@ class RandomHistoriesTest {
 
   private static void agreeOnZones(History history, int seed, Map<Verdict.Kind, Integer> counts) {
     Linearizability.callsByKey(history, Specs.named("register", "0"))
-        .forEach(
-            (key, calls) -> {
-              Verdict.Kind zones = ZoneChecker.judge(calls, "0").orElseThrow().kind();
-              Spec<?> spec = Specs.named("register", "0");
-              assertEquals(searched(history, spec, false), zones, "seed " + seed);
-              counts.merge(zones, 1, Integer::sum);
-            });
+        .forEach((key, calls) -> {
+          Verdict.Kind zones = ZoneChecker.judge(calls, "0").orElseThrow().kind();
+          Spec<?> spec = Specs.named("register", "0");
+          assertEquals(searched(history, spec, false), zones, "seed " + seed);
+          counts.merge(zones, 1, Integer::sum);
+        });
   }
 
   @Test

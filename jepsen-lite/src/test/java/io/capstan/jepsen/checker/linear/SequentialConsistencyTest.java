@@ -125,11 +125,10 @@ class SequentialConsistencyTest {
     for (Operation next : left) {
       boolean tooEarly =
           left.stream()
-              .anyMatch(
-                  other ->
-                      other.acknowledged()
-                          && other.start() < next.start()
-                          && other.invoke().process() == next.invoke().process());
+              .anyMatch(other ->
+                  other.acknowledged()
+                      && other.start() < next.start()
+                      && other.invoke().process() == next.invoke().process());
       Map<String, S> after = new HashMap<>(states);
       boolean allowed = !(tooEarly && next.acknowledged());
       for (Map.Entry<String, T> step : spec.steps(next).entrySet()) {

@@ -118,15 +118,14 @@ class OrderCheckerTest {
     return HistoryText.of(
         Stream.of(events.split(";"))
             .map(event -> event.strip().split(" ", -1))
-            .map(
-                words ->
-                    String.join(
-                        " ",
-                        words[0],
-                        words[1],
-                        VERBS.getOrDefault(words[2], words[2]),
-                        "ann",
-                        words[3]))
+            .map(words ->
+                String.join(
+                    " ",
+                    words[0],
+                    words[1],
+                    VERBS.getOrDefault(words[2], words[2]),
+                    "ann",
+                    words[3]))
             .collect(Collectors.joining(";")));
   }
 }

@@ -182,10 +182,9 @@ class SerializabilityTest {
         Files.write(
             directory.resolve("history.edn"),
             history.events().stream()
-                .map(
-                    event ->
-                        "{:type :%s :process %d :value %s}"
-                            .formatted(event.type(), event.process(), event.value()))
+                .map(event ->
+                    "{:type :%s :process %d :value %s}"
+                        .formatted(event.type(), event.process(), event.value()))
                 .toList());
     Shell shell = new Shell();
     assertEquals(

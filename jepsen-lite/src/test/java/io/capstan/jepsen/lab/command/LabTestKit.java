@@ -44,13 +44,9 @@ public final class LabTestKit {
 
   /** Returns a lab that fails on seeds divisible by {@code badModulo}. */
   public Lab lab(long badModulo) {
-    return lab(
-        seed ->
-            new Outcome(
-                10,
-                seed % badModulo == 0 ? "BAD" : "GOOD",
-                seed % badModulo != 0,
-                Map.of("k", "v")));
+    return lab(seed ->
+        new Outcome(
+            10, seed % badModulo == 0 ? "BAD" : "GOOD", seed % badModulo != 0, Map.of("k", "v")));
   }
 
   public interface Body {

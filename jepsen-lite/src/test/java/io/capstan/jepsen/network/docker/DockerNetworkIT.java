@@ -74,9 +74,8 @@ class DockerNetworkIT {
             TIMEOUT,
             () ->
                 links.stream()
-                    .allMatch(
-                        link ->
-                            arrived(network.canaries(), link) >= arrived(before, link) + CANARIES));
+                    .allMatch(link ->
+                        arrived(network.canaries(), link) >= arrived(before, link) + CANARIES));
   }
 
   private static long arrived(Map<Link, Canary> canaries, Link link) {

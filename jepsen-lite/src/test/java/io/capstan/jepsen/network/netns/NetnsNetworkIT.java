@@ -150,11 +150,10 @@ class NetnsNetworkIT {
     attachThree();
     network
         .canaries()
-        .forEach(
-            (link, canary) -> {
-              assertTrue(canary.travelledNanos() > 0, canary::toString);
-              assertTrue(canary.travelledNanos() < TIMEOUT.toNanos(), canary::toString);
-            });
+        .forEach((link, canary) -> {
+          assertTrue(canary.travelledNanos() > 0, canary::toString);
+          assertTrue(canary.travelledNanos() < TIMEOUT.toNanos(), canary::toString);
+        });
   }
 
   @Test

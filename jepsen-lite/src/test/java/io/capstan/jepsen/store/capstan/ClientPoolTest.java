@@ -15,12 +15,11 @@ import org.junit.jupiter.api.Test;
 class ClientPoolTest {
   private final List<String> created = new ArrayList<>();
   private final ClientPool pool =
-      new ClientPool(
-          node -> {
-            created.add(node);
-            // A client connects on its first request, and these send none.
-            return CapstanClient.builder().seeds(List.of("127.0.0.1:1")).build();
-          });
+      new ClientPool(node -> {
+        created.add(node);
+        // A client connects on its first request, and these send none.
+        return CapstanClient.builder().seeds(List.of("127.0.0.1:1")).build();
+      });
 
   @AfterEach
   void close() {

@@ -158,13 +158,12 @@ final class ThreeRegisterNodes implements AutoCloseable {
 
     @Override
     public CompletionStage<Stored> store(ReplicaKey key, Row row) {
-      return sent(
-          () -> {
-            Row before = rows.get(key);
-            LastWriteWins.Merged merged = LastWriteWins.merge(before, row);
-            rows.put(key, merged.row());
-            return new Stored(merged.fate(), before != null);
-          });
+      return sent(() -> {
+        Row before = rows.get(key);
+        LastWriteWins.Merged merged = LastWriteWins.merge(before, row);
+        rows.put(key, merged.row());
+        return new Stored(merged.fate(), before != null);
+      });
     }
 
     @Override
@@ -174,11 +173,10 @@ final class ThreeRegisterNodes implements AutoCloseable {
 
     private <T> CompletionStage<T> sent(Supplier<T> work) {
       CompletableFuture<T> answer = new CompletableFuture<>();
-      messages.add(
-          () -> {
-            T done = work.get();
-            messages.add(() -> answer.complete(done));
-          });
+      messages.add(() -> {
+        T done = work.get();
+        messages.add(() -> answer.complete(done));
+      });
       return answer;
     }
 
@@ -220,12 +218,11 @@ final class ThreeRegisterNodes implements AutoCloseable {
         coordinators
             .get(node)
             .execute(CLUSTER, CLUSTER.keyspace(KEYSPACE, 0), request(written))
-            .thenAccept(
-                response -> {
-                  String result = writes ? written : value(response);
-                  events.add(asked.end(Event.Type.OK, events.size(), result));
-                  messages.add(() -> next(client, left - 1));
-                });
+            .thenAccept(response -> {
+              String result = writes ? written : value(response);
+              events.add(asked.end(Event.Type.OK, events.size(), result));
+              messages.add(() -> next(client, left - 1));
+            });
   }
 
   private static OperationRequest request(@Nullable String written) {

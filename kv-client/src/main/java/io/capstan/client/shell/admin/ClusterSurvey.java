@@ -65,16 +65,14 @@ public final class ClusterSurvey {
     var pendingIndexes = bounded(indexes(cluster));
     List<GetNodeStatusResponse> statuses = new ArrayList<>();
     List<HeldSnapshot> snapshots = new ArrayList<>();
-    pendingStatuses.forEach(
-        (node, pending) -> {
-          GetNodeStatusResponse status = pending.exceptionally(silent -> null).join();
-          CompletableFuture<HeldSnapshots> held = pendingSnapshots.get(node);
-          if (status != null && held != null) {
-            statuses.add(status);
-            await("Held snapshots", held)
-                .ifPresent(own -> snapshots.addAll(own.getSnapshotsList()));
-          }
-        });
+    pendingStatuses.forEach((node, pending) -> {
+      GetNodeStatusResponse status = pending.exceptionally(silent -> null).join();
+      CompletableFuture<HeldSnapshots> held = pendingSnapshots.get(node);
+      if (status != null && held != null) {
+        statuses.add(status);
+        await("Held snapshots", held).ifPresent(own -> snapshots.addAll(own.getSnapshotsList()));
+      }
+    });
     var consumers = await("Consumers", pendingConsumers).orElse(List.of());
     var indexes = await("Indexes", pendingIndexes).orElse(List.of());
     return new Result(
@@ -103,14 +101,13 @@ public final class ClusterSurvey {
     return client
         .admin()
         .nodeStatus(node, basic.toBuilder().setHotKeys(true).setSettings(true).build())
-        .exceptionallyCompose(
-            failure -> {
-              if (CapstanException.from(failure).failure() != Failure.PERMISSION_DENIED) {
-                return failedFuture(failure);
-              }
-              notChecked.add("Hot keys and settings, because " + reason(failure));
-              return client.admin().nodeStatus(node, basic);
-            });
+        .exceptionallyCompose(failure -> {
+          if (CapstanException.from(failure).failure() != Failure.PERMISSION_DENIED) {
+            return failedFuture(failure);
+          }
+          notChecked.add("Hot keys and settings, because " + reason(failure));
+          return client.admin().nodeStatus(node, basic);
+        });
   }
 
   private CompletionStage<List<Observations.Consumer>> consumers(GetClusterResponse cluster) {

@@ -72,16 +72,12 @@ public record NodeAnswers<T>(
     CompletableFuture<?>[] calls =
         members.stream()
             .filter(id -> nodes.isEmpty() || nodes.contains(id))
-            .map(
-                id ->
-                    request
-                        .apply(id)
-                        .handle(
-                            (answer, failure) ->
-                                failure == null
-                                    ? responses.put(id, answer)
-                                    : failures.put(id, failure))
-                        .toCompletableFuture())
+            .map(id ->
+                request
+                    .apply(id)
+                    .handle((answer, failure) ->
+                        failure == null ? responses.put(id, answer) : failures.put(id, failure))
+                    .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls)
         .thenApply(
@@ -101,13 +97,11 @@ public record NodeAnswers<T>(
   }
 
   public void warnOfUnresponsive(Terminal terminal) {
-    unresponsive.forEach(
-        (node, failure) ->
-            terminal.warn(
-                "statistics from %s are missing: %s"
-                    .formatted(
-                        node,
-                        Bytes.visible(
-                            String.valueOf(CapstanException.from(failure).getMessage())))));
+    unresponsive.forEach((node, failure) ->
+        terminal.warn(
+            "statistics from %s are missing: %s"
+                .formatted(
+                    node,
+                    Bytes.visible(String.valueOf(CapstanException.from(failure).getMessage())))));
   }
 }

@@ -135,13 +135,12 @@ public final class SettingCommand implements Callable<Integer> {
   private static CompletionStage<List<EffectiveSetting>> settings(Admin admin, String node) {
     return admin
         .nodeStatus(node, GetNodeStatusRequest.newBuilder().setSettings(true).build())
-        .thenApply(
-            status -> {
-              if (status.getSettingsCount() == 0) {
-                throw CapstanException.of(Failure.VERSION_UNSUPPORTED, "no settings are reported");
-              }
-              return status.getSettingsList();
-            });
+        .thenApply(status -> {
+          if (status.getSettingsCount() == 0) {
+            throw CapstanException.of(Failure.VERSION_UNSUPPORTED, "no settings are reported");
+          }
+          return status.getSettingsList();
+        });
   }
 
   private List<SettingComparison> select(List<SettingComparison> settings) {
@@ -169,12 +168,10 @@ public final class SettingCommand implements Callable<Integer> {
       Map<String, List<String>> byOutcome = new LinkedHashMap<>();
       answers
           .responses()
-          .forEach(
-              (node, change) ->
-                  byOutcome.computeIfAbsent(outcome(change), key -> new ArrayList<>()).add(node));
-      byOutcome.forEach(
-          (outcome, nodes) ->
-              terminal.out().println(String.join(", ", nodes) + ": " + Bytes.visible(outcome)));
+          .forEach((node, change) ->
+              byOutcome.computeIfAbsent(outcome(change), key -> new ArrayList<>()).add(node));
+      byOutcome.forEach((outcome, nodes) ->
+          terminal.out().println(String.join(", ", nodes) + ": " + Bytes.visible(outcome)));
     }
     requireAllNodes(
         answers,

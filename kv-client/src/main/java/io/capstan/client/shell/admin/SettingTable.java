@@ -40,22 +40,20 @@ final class SettingTable {
     boolean folded = brief && setting.isPerNode() && setting.groups().size() > 1;
     setting
         .byNode()
-        .forEach(
-            (node, value) -> {
-              var shared = value.toBuilder().clearMillisLeft();
-              if (folded) {
-                shared.setValue("(per node)");
-              }
-              groups.computeIfAbsent(shared.build(), key -> new ArrayList<>()).add(node);
-            });
-    groups.forEach(
-        (value, nodes) ->
-            table.row(
-                Bytes.visible(setting.name()),
-                shown(value.getValue()),
-                Bytes.visible(value.getSource()),
-                String.join(",", nodes),
-                note(setting, value, nodes)));
+        .forEach((node, value) -> {
+          var shared = value.toBuilder().clearMillisLeft();
+          if (folded) {
+            shared.setValue("(per node)");
+          }
+          groups.computeIfAbsent(shared.build(), key -> new ArrayList<>()).add(node);
+        });
+    groups.forEach((value, nodes) ->
+        table.row(
+            Bytes.visible(setting.name()),
+            shown(value.getValue()),
+            Bytes.visible(value.getSource()),
+            String.join(",", nodes),
+            note(setting, value, nodes)));
   }
 
   private String note(SettingComparison setting, EffectiveSetting value, List<String> nodes) {
@@ -98,9 +96,8 @@ final class SettingTable {
     boolean differs = setting.differs();
     setting
         .byNode()
-        .forEach(
-            (node, value) ->
-                JsonWriter.print(out, json -> write(json, node, value).field("differs", differs)));
+        .forEach((node, value) ->
+            JsonWriter.print(out, json -> write(json, node, value).field("differs", differs)));
   }
 
   static JsonWriter write(JsonWriter json, String node, EffectiveSetting setting) {

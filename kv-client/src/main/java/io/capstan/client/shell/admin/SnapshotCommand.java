@@ -77,15 +77,14 @@ public final class SnapshotCommand extends CommandGroup {
     List<Held> ask(BiFunction<Admin, String, CompletionStage<HeldSnapshots>> request) {
       Map<Long, Held> found = new TreeMap<>();
       answers(request)
-          .forEach(
-              (node, parts) -> {
-                for (HeldSnapshot part : parts.getSnapshotsList()) {
-                  found
-                      .computeIfAbsent(part.getId(), id -> new Held(part, new ArrayList<>()))
-                      .nodes
-                      .add(node);
-                }
-              });
+          .forEach((node, parts) -> {
+            for (HeldSnapshot part : parts.getSnapshotsList()) {
+              found
+                  .computeIfAbsent(part.getId(), id -> new Held(part, new ArrayList<>()))
+                  .nodes
+                  .add(node);
+            }
+          });
       return found.values().stream()
           .sorted(Comparator.comparingLong(held -> -held.snapshot.getAgeMillis()))
           .toList();

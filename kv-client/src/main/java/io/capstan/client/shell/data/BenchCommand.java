@@ -243,10 +243,9 @@ public final class BenchCommand implements Callable<Integer> {
 
   private static void requireNoFinalFailure(ClosedLoop loop) {
     loop.finalFailure()
-        .ifPresent(
-            failure -> {
-              throw failure;
-            });
+        .ifPresent(failure -> {
+          throw failure;
+        });
   }
 
   private void report(Keyspace rows, Measurement run) {

@@ -326,11 +326,10 @@ public final class ConnectionFlags {
       directory
           .above()
           .filter(other -> !other.seeds(null).contains(DEFAULT_SERVER))
-          .ifPresent(
-              other ->
-                  terminal.warn(
-                      "using %s, not the cluster in %s; to use that one, set KV_HOME"
-                          .formatted(DEFAULT_SERVER, other.root())));
+          .ifPresent(other ->
+              terminal.warn(
+                  "using %s, not the cluster in %s; to use that one, set KV_HOME"
+                      .formatted(DEFAULT_SERVER, other.root())));
     }
     directory.clusterId().ifPresent(builder::clusterId);
     if (node != null && !nodes.isEmpty() && !directory.hasNode(node)) {

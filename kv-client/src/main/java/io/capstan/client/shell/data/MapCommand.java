@@ -70,12 +70,11 @@ public final class MapCommand extends CommandGroup {
       byte[] keyBytes = form.bytes(key);
       byte[] name = form.bytes(field);
       byte[] content = input.read(value, terminal);
-      return run(
-          rows -> {
-            await(new AsyncMaps(rows).put(keyBytes, name, content, ttl.ttl()));
-            print(List.of(), json -> json.bytes("field", name), () -> answers().line("written"));
-            return Exit.OK.code();
-          });
+      return run(rows -> {
+        await(new AsyncMaps(rows).put(keyBytes, name, content, ttl.ttl()));
+        print(List.of(), json -> json.bytes("field", name), () -> answers().line("written"));
+        return Exit.OK.code();
+      });
     }
   }
 

@@ -61,12 +61,11 @@ public final class SetCommand extends CommandGroup {
     public Integer call() {
       byte[] keyBytes = form.bytes(key);
       byte[] name = form.bytes(element);
-      return run(
-          rows -> {
-            await(new AsyncSets(rows).add(keyBytes, name));
-            print(List.of(), json -> json.bytes("element", name), () -> answers().line("added"));
-            return Exit.OK.code();
-          });
+      return run(rows -> {
+        await(new AsyncSets(rows).add(keyBytes, name));
+        print(List.of(), json -> json.bytes("element", name), () -> answers().line("added"));
+        return Exit.OK.code();
+      });
     }
   }
 
@@ -101,15 +100,14 @@ public final class SetCommand extends CommandGroup {
     public Integer call() {
       byte[] keyBytes = form.bytes(key);
       byte[] name = form.bytes(element);
-      return run(
-          rows -> {
-            boolean found = await(new AsyncSets(rows).contains(keyBytes, name));
-            print(
-                List.of(),
-                json -> json.bytes("element", name).field("found", found),
-                () -> answers().line(Boolean.toString(found)));
-            return exitCode(found);
-          });
+      return run(rows -> {
+        boolean found = await(new AsyncSets(rows).contains(keyBytes, name));
+        print(
+            List.of(),
+            json -> json.bytes("element", name).field("found", found),
+            () -> answers().line(Boolean.toString(found)));
+        return exitCode(found);
+      });
     }
   }
 

@@ -116,11 +116,10 @@ public final class WatchCommand implements Callable<Integer> {
     if (bookmark != null) {
       reached =
           WatchPositions.parse(bookmark)
-              .orElseThrow(
-                  () ->
-                      CommandFailed.usage(
-                          "--bookmark is malformed",
-                          "pass the whole bookmark that an earlier watch printed"));
+              .orElseThrow(() ->
+                  CommandFailed.usage(
+                      "--bookmark is malformed",
+                      "pass the whole bookmark that an earlier watch printed"));
     }
     return request.run(terminal, this::watch);
   }

@@ -60,12 +60,11 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     List<Candidate> candidates = new ArrayList<>();
     command
         .subcommands()
-        .forEach(
-            (name, sub) -> {
-              if (!sub.getCommandSpec().usageMessage().hidden()) {
-                candidates.add(new Candidate(name, description(sub), true));
-              }
-            });
+        .forEach((name, sub) -> {
+          if (!sub.getCommandSpec().usageMessage().hidden()) {
+            candidates.add(new Candidate(name, description(sub), true));
+          }
+        });
     return candidates;
   }
 
@@ -94,12 +93,11 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
   private static List<Candidate> flags(CommandSpec command) {
     return command.options().stream()
         .filter(option -> !option.hidden())
-        .map(
-            option ->
-                new Candidate(
-                    option.longestName(),
-                    option.description().length == 0 ? "" : option.description()[0],
-                    true))
+        .map(option ->
+            new Candidate(
+                option.longestName(),
+                option.description().length == 0 ? "" : option.description()[0],
+                true))
         .toList();
   }
 

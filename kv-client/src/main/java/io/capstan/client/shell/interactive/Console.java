@@ -88,10 +88,9 @@ final class Console implements Screen {
   }
 
   private static String greeting(Optional<ClusterView> view) {
-    return view.map(
-                cluster ->
-                    "Connected: %d nodes, %d keyspaces."
-                        .formatted(cluster.nodes().size(), cluster.keyspaces().size()))
+    return view.map(cluster ->
+            "Connected: %d nodes, %d keyspaces."
+                .formatted(cluster.nodes().size(), cluster.keyspaces().size()))
             .orElse("No node answers yet; see: status.")
         + " help lists the commands, Tab completes, Ctrl-D exits.";
   }

@@ -209,10 +209,9 @@ record EventualExplanation(
     boolean lacksRegion = configured == Quorum.QUORUM_LOCAL_MAJORITY && request.region().isEmpty();
     return request
         .quorum()
-        .map(
-            name ->
-                io.capstan.client.Quorum.valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_'))
-                    .proto())
+        .map(name ->
+            io.capstan.client.Quorum.valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_'))
+                .proto())
         .filter(requested -> requested != Quorum.QUORUM_UNSPECIFIED)
         .orElse(lacksRegion ? Quorum.QUORUM_EACH_MAJORITY : configured);
   }

@@ -84,9 +84,8 @@ final class ExplainCommand implements Callable<Integer> {
       RequestDescription request, ClusterView view, Session session) {
     return view.keyspace(request.keyspace())
         .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
-        .flatMap(
-            keyspace ->
-                request.bytes().map(key -> session.tokenOfKey(keyspace.getIncarnation(), key)))
+        .flatMap(keyspace ->
+            request.bytes().map(key -> session.tokenOfKey(keyspace.getIncarnation(), key)))
         .orElseGet(session::token);
   }
 }

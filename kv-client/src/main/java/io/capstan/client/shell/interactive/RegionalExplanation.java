@@ -41,13 +41,8 @@ record RegionalExplanation(Explanation to, Quorum quorum, String region, List<St
   /** Returns a text such as {@code 2 of 3 replicas in eu and 2 of 3 replicas in us}. */
   String text() {
     return counted().entrySet().stream()
-        .map(
-            each ->
-                (each.getValue() / 2 + 1)
-                    + " of "
-                    + each.getValue()
-                    + " replicas in "
-                    + each.getKey())
+        .map(each ->
+            (each.getValue() / 2 + 1) + " of " + each.getValue() + " replicas in " + each.getKey())
         .collect(Collectors.joining(" and "));
   }
 

@@ -151,11 +151,10 @@ public record ClusterDirectory(Path root) {
     return read()
         .flatMap(cluster -> Optional.ofNullable(cluster.settings().get(TLS_CA)))
         .map(authority -> UserPaths.parseVariable(authority, home))
-        .map(
-            authority ->
-                certificates()
-                    .of(DevCertificates.ADMIN)
-                    .orElseGet(() -> new TlsFiles(authority, Optional.empty())));
+        .map(authority ->
+            certificates()
+                .of(DevCertificates.ADMIN)
+                .orElseGet(() -> new TlsFiles(authority, Optional.empty())));
   }
 
   /** Returns a factory for channels to the nodes. With TLS, they authenticate as administrator. */

@@ -122,11 +122,10 @@ final class ClusterStart {
       Set<LocalNode> removed =
           new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT))
               .among(stopped(directory, cluster.nodes()));
-      removed.forEach(
-          node ->
-              terminal.say(
-                  "%s is not a member of the cluster; to start it as a spare: kv up %s"
-                      .formatted(node.id(), node.id())));
+      removed.forEach(node ->
+          terminal.say(
+              "%s is not a member of the cluster; to start it as a spare: kv up %s"
+                  .formatted(node.id(), node.id())));
       return cluster.nodes().stream().filter(node -> !removed.contains(node)).toList();
     }
   }
@@ -235,13 +234,12 @@ final class ClusterStart {
     return directory
         .read()
         .filter(cluster -> !cluster.settings().isEmpty())
-        .map(
-            cluster ->
-                "; settings in "
-                    + directory.file()
-                    + ": "
-                    + String.join(", ", cluster.settings().keySet())
-                    + " (to unset one: kv up --set KEY=)")
+        .map(cluster ->
+            "; settings in "
+                + directory.file()
+                + ": "
+                + String.join(", ", cluster.settings().keySet())
+                + " (to unset one: kv up --set KEY=)")
         .orElse("");
   }
 

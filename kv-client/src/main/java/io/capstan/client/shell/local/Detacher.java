@@ -16,10 +16,9 @@ public final class Detacher {
   public static List<String> find(Map<String, String> environment) {
     String path = environment.getOrDefault("PATH", "");
     return Stream.of("setsid", "nohup")
-        .filter(
-            program ->
-                Stream.of(path.split(":", -1))
-                    .anyMatch(directory -> Files.isExecutable(Path.of(directory, program))))
+        .filter(program ->
+            Stream.of(path.split(":", -1))
+                .anyMatch(directory -> Files.isExecutable(Path.of(directory, program))))
         .limit(1)
         .toList();
   }

@@ -151,14 +151,13 @@ public final class DownCommand implements Callable<Integer> {
       serving =
           nodes.stream()
               .filter(node -> !Ports.isFree(node, node.clientPort()))
-              .filter(
-                  node ->
-                      probe
-                          .cluster(node.address())
-                          .get()
-                          .filter(answer -> answer.getClusterId().equals(clusterId))
-                          .filter(answer -> answer.getAnsweredBy().equals(node.id()))
-                          .isPresent())
+              .filter(node ->
+                  probe
+                      .cluster(node.address())
+                      .get()
+                      .filter(answer -> answer.getClusterId().equals(clusterId))
+                      .filter(answer -> answer.getAnsweredBy().equals(node.id()))
+                      .isPresent())
               .toList();
     }
     if (!serving.isEmpty()) {
@@ -177,19 +176,18 @@ public final class DownCommand implements Callable<Integer> {
   }
 
   private void kill(ClusterDirectory directory, Map<LocalNode, ProcessHandle> running) {
-    running.forEach(
-        (node, process) -> {
-          if (NodeProcess.find(directory, node).isPresent()) {
-            terminal.warn(
-                node.id()
-                    + " (process "
-                    + process.pid()
-                    + ") did not exit within "
-                    + STOP_TIMEOUT.toSeconds()
-                    + " s and is killed");
-            process.destroyForcibly();
-          }
-        });
+    running.forEach((node, process) -> {
+      if (NodeProcess.find(directory, node).isPresent()) {
+        terminal.warn(
+            node.id()
+                + " (process "
+                + process.pid()
+                + ") did not exit within "
+                + STOP_TIMEOUT.toSeconds()
+                + " s and is killed");
+        process.destroyForcibly();
+      }
+    });
     if (!awaitEnd(directory, running.keySet(), KILL_TIMEOUT)) {
       throw CommandFailed.unavailable(
           ids(stillRunning(directory, running.keySet())) + " did not exit even when killed",

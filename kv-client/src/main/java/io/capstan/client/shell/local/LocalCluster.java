@@ -127,9 +127,8 @@ record LocalCluster(
 
   boolean hasAddress(String address) {
     return nodes.stream()
-        .anyMatch(
-            node ->
-                address.equals(node.address()) || address.equals("localhost:" + node.clientPort()));
+        .anyMatch(node ->
+            address.equals(node.address()) || address.equals("localhost:" + node.clientPort()));
   }
 
   List<String> regionNames() {
@@ -175,10 +174,9 @@ record LocalCluster(
     return nodes.stream()
         .filter(node -> node.id().equals(nodeId))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CommandFailed.usage(
-                    "there is no node '" + nodeId + "' in this cluster",
-                    "its nodes: " + String.join(", ", nodes.stream().map(LocalNode::id).toList())));
+        .orElseThrow(() ->
+            CommandFailed.usage(
+                "there is no node '" + nodeId + "' in this cluster",
+                "its nodes: " + String.join(", ", nodes.stream().map(LocalNode::id).toList())));
   }
 }

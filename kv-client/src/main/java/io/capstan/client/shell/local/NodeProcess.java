@@ -22,10 +22,9 @@ final class NodeProcess {
     Path configuration = directory.configuration(node);
     return process(directory.pidFile(node))
         .filter(process -> wasStartedWith(configuration, process))
-        .or(
-            () ->
-                process(directory.ownPidFile(node))
-                    .filter(process -> hasOpenFileIn(directory.data(node), process)));
+        .or(() ->
+            process(directory.ownPidFile(node))
+                .filter(process -> hasOpenFileIn(directory.data(node), process)));
   }
 
   /**

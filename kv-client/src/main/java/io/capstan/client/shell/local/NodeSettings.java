@@ -71,12 +71,11 @@ final class NodeSettings {
     var text =
         new StringBuilder(
             "# Rewritten by each kv up that starts the node; change it with kv up --set.\n");
-    settings.forEach(
-        (key, value) -> {
-          String line = ClusterFile.property(key, value);
-          boolean fromUser = cluster.settings().containsKey(key);
-          text.append(fromUser ? unprotected(key, value) : line.replace(";", "\\;")).append('\n');
-        });
+    settings.forEach((key, value) -> {
+      String line = ClusterFile.property(key, value);
+      boolean fromUser = cluster.settings().containsKey(key);
+      text.append(fromUser ? unprotected(key, value) : line.replace(";", "\\;")).append('\n');
+    });
     return text.toString();
   }
 

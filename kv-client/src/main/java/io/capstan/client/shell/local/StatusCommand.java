@@ -199,10 +199,9 @@ public final class StatusCommand implements Callable<Integer> {
         .map(GetNodeStatusResponse::getShardPolicyStatus)
         .filter(policy -> policy.startsWith("due in "))
         .forEach(policy -> terminal.out().println("shard policy: " + policy));
-    statuses.forEach(
-        status ->
-            OperationText.lines(status.getNodeId(), status.getOperationsList())
-                .forEach(terminal.out()::println));
+    statuses.forEach(status ->
+        OperationText.lines(status.getNodeId(), status.getOperationsList())
+            .forEach(terminal.out()::println));
     CertificateStatus.expiries(statuses, Clocks.system().instant())
         .forEach(terminal.out()::println);
     if (terminal.interactive().out()) {
@@ -216,10 +215,8 @@ public final class StatusCommand implements Callable<Integer> {
       return;
     }
     var table = new Table("SHARD", "SIZE", "REQUESTS/S");
-    shards.forEach(
-        (id, usage) ->
-            table.row(
-                id, ByteSizes.text(usage.getLiveBytes()), Math.round(usage.getRequestRate())));
+    shards.forEach((id, usage) ->
+        table.row(id, ByteSizes.text(usage.getLiveBytes()), Math.round(usage.getRequestRate())));
     terminal.out().println();
     table.print(terminal.out());
   }

@@ -199,10 +199,9 @@ public final class UpCommand implements Callable<Integer> {
         directory
             .read()
             .filter(existing -> !existing.settings().containsKey(ClusterDirectory.TLS_CA))
-            .filter(
-                existing ->
-                    existing.nodes().stream()
-                        .anyMatch(node -> NodeProcess.find(directory, node).isPresent()))
+            .filter(existing ->
+                existing.nodes().stream()
+                    .anyMatch(node -> NodeProcess.find(directory, node).isPresent()))
             .isPresent();
     if (plainNodesRun) {
       throw CommandFailed.usage(

@@ -13,16 +13,11 @@ public final class OperationText {
   /** Returns one line for each of a node's operations. */
   public static List<String> lines(String node, List<LongOperation> operations) {
     return operations.stream()
-        .map(
-            each ->
-                Bytes.visible(
-                    "%s: %s of %s: %s%s"
-                        .formatted(
-                            node,
-                            each.getKind(),
-                            each.getSubject(),
-                            amounts(each),
-                            timeLeft(each))))
+        .map(each ->
+            Bytes.visible(
+                "%s: %s of %s: %s%s"
+                    .formatted(
+                        node, each.getKind(), each.getSubject(), amounts(each), timeLeft(each))))
         .toList();
   }
 

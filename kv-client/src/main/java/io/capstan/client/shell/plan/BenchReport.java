@@ -48,12 +48,11 @@ record BenchReport(double rate, Map<String, Double> millis) {
       throw CommandFailed.usage(file + " has no " + RATE + " above 0", HINT);
     }
     Map<String, Double> millis = new HashMap<>();
-    numbers.forEach(
-        (name, value) -> {
-          if (name.startsWith(LATENCY + ".")) {
-            millis.put(name.substring(LATENCY.length() + 1), value);
-          }
-        });
+    numbers.forEach((name, value) -> {
+      if (name.startsWith(LATENCY + ".")) {
+        millis.put(name.substring(LATENCY.length() + 1), value);
+      }
+    });
     return new BenchReport(rate, millis);
   }
 }

@@ -106,9 +106,8 @@ record ScalePlan(
     List<PreferenceList> placed =
         ShardPlacement.place(members, now, List.of(), metadata.getReplication());
     return IntStream.range(0, ids.size())
-        .mapToObj(
-            i ->
-                shard(ids.get(i), ranges.getOrDefault(ids.get(i), SliceRanges.NONE), placed.get(i)))
+        .mapToObj(i ->
+            shard(ids.get(i), ranges.getOrDefault(ids.get(i), SliceRanges.NONE), placed.get(i)))
         .toList();
   }
 
@@ -141,12 +140,9 @@ record ScalePlan(
       ClusterMetadata.Builder metadata, List<Member> members, List<PreferenceList> slices) {
     metadata.clearNodes().clearSlices().setEpoch(metadata.getEpoch() + 1);
     members.forEach(member -> metadata.addNodes(node(member)));
-    slices.forEach(
-        list ->
-            metadata.addSlices(
-                Slice.newBuilder()
-                    .addAllReplicas(list.nodes())
-                    .setChangedEpoch(metadata.getEpoch())));
+    slices.forEach(list ->
+        metadata.addSlices(
+            Slice.newBuilder().addAllReplicas(list.nodes()).setChangedEpoch(metadata.getEpoch())));
   }
 
   private static Node node(Member member) {

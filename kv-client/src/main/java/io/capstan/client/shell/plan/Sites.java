@@ -17,13 +17,12 @@ record Sites(int regions, int zones) {
 
   List<Member> members(int nodes, int weight) {
     return IntStream.range(0, nodes)
-        .mapToObj(
-            i ->
-                new Member(
-                    "n" + (i + 1),
-                    "z" + i / regions % zones,
-                    weight,
-                    regions == 1 ? "" : "r" + i % regions))
+        .mapToObj(i ->
+            new Member(
+                "n" + (i + 1),
+                "z" + i / regions % zones,
+                weight,
+                regions == 1 ? "" : "r" + i % regions))
         .toList();
   }
 

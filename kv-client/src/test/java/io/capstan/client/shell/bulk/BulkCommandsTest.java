@@ -427,11 +427,10 @@ final class BulkCommandsTest {
         () -> {
           cluster
               .node(1)
-              .next(
-                  (item, link) -> {
-                    ttl.set(item.getOperation().getPut().getTtlMillis());
-                    Behaviour.honest().handle(item, link);
-                  });
+              .next((item, link) -> {
+                ttl.set(item.getOperation().getPut().getTtlMillis());
+                Behaviour.honest().handle(item, link);
+              });
           kv(0, "load " + file + " --key key --value value");
           assertEquals(2, Duration.ofMillis(ttl.get()).toHours());
         });

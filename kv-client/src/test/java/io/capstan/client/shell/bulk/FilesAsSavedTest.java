@@ -263,29 +263,29 @@ final class FilesAsSavedTest {
       quoteCharacter = '~',
       textBlock =
           """
-      csv | a,1/b,2.5/Total,3.50/,/ | --key 0 | 0 | line 3 looks like a line of totals
-      csv | id,name/1,a/2,b/Total,/ | --key id --header | 0 | line 4 looks like a line of totals
-      csv | Shell,10/BP,20/Total,25/ | --key 0 | 0 |
-      csv | 1,Shell/2,BP/4,Total/ | --key 0 | 0 |
-      csv | a,bGl2ZQ==/b,MjA= | --key 0 --value 1 | 0 | --base64 value decodes them
-      csv | a,bGl2ZQ==/b,MjA= | --key 0 --value 1 --base64 value | 0 |
-      csv | Zm9v,1B2M2Y8AsgTpgAmY7PhCfg== | --key 0 --value 1 | 0 |
-      csv | a,b | --key 0 --base64 value | 2 | name it with --value
-      csv | a,b:c | --key 0 --key 1 --key-separator : | 0 | a:b:c = a,b:c
-      csv | a:b,c | --key 0 --key 1 --key-separator : | 3 | give another --key-separator
-      jsonl | {'key':'a','flags':0,'value':'on'} | --key key --value value | 0 |
-      jsonl | {'id':1,'Items':[{'sizes':{'S':2}}]} | --key id | 0 |
-          jsonl | {'id':{'n':1}} | --key id | 0 | --key id.NAME
-      jsonl | {'id':'{a}','items':[{'id':1}],'more':true} | --key id | 0 |
-      jsonl | {'_id':{'$oid':'a'},'sku':1} | --key sku | 0 |
-      json | {'id':1,'v':true} | --key id --value v --base64 value | 3 | not a base64 string
-      json | {'data':{'users':[{'id':1}]}} | --key id | 2 | give --records data.users --key id
-      json | {'a':[{'id':1}]}/{'error':1} | --key id --records a | 2 | line 2, column 1: the document
-      json | [{'id':'é'},{'id':NaN}] | --key id | 3 | line 1, column 13 is rejected
-      json | [{'id':1}/ {'id':2}] | --key id | 2 | line 2, column 2: bad JSON
-      json | {'id':1/{'id':2}/ | --key id | 3 | 2 = {
-      json | {'key':'a','value':'live'} | --from consul | 2 | does not begin like an export
-      """)
+          csv | a,1/b,2.5/Total,3.50/,/ | --key 0 | 0 | line 3 looks like a line of totals
+          csv | id,name/1,a/2,b/Total,/ | --key id --header | 0 | line 4 looks like a line of totals
+          csv | Shell,10/BP,20/Total,25/ | --key 0 | 0 |
+          csv | 1,Shell/2,BP/4,Total/ | --key 0 | 0 |
+          csv | a,bGl2ZQ==/b,MjA= | --key 0 --value 1 | 0 | --base64 value decodes them
+          csv | a,bGl2ZQ==/b,MjA= | --key 0 --value 1 --base64 value | 0 |
+          csv | Zm9v,1B2M2Y8AsgTpgAmY7PhCfg== | --key 0 --value 1 | 0 |
+          csv | a,b | --key 0 --base64 value | 2 | name it with --value
+          csv | a,b:c | --key 0 --key 1 --key-separator : | 0 | a:b:c = a,b:c
+          csv | a:b,c | --key 0 --key 1 --key-separator : | 3 | give another --key-separator
+          jsonl | {'key':'a','flags':0,'value':'on'} | --key key --value value | 0 |
+          jsonl | {'id':1,'Items':[{'sizes':{'S':2}}]} | --key id | 0 |
+              jsonl | {'id':{'n':1}} | --key id | 0 | --key id.NAME
+          jsonl | {'id':'{a}','items':[{'id':1}],'more':true} | --key id | 0 |
+          jsonl | {'_id':{'$oid':'a'},'sku':1} | --key sku | 0 |
+          json | {'id':1,'v':true} | --key id --value v --base64 value | 3 | not a base64 string
+          json | {'data':{'users':[{'id':1}]}} | --key id | 2 | give --records data.users --key id
+          json | {'a':[{'id':1}]}/{'error':1} | --key id --records a | 2 | line 2, column 1: the document
+          json | [{'id':'é'},{'id':NaN}] | --key id | 3 | line 1, column 13 is rejected
+          json | [{'id':1}/ {'id':2}] | --key id | 2 | line 2, column 2: bad JSON
+          json | {'id':1/{'id':2}/ | --key id | 3 | 2 = {
+          json | {'key':'a','value':'live'} | --from consul | 2 | does not begin like an export
+          """)
   void likelyMistakesAreReportedAndOrdinaryDataIsNot(
       String format, String text, String options, int exit, @Nullable String message)
       throws IOException {

@@ -35,7 +35,8 @@ class ReceiptTextTest {
         """
         receipt: asked BOUNDED, given BOUNDED; served by n2 (follower) at 127.0.0.1:7401
                  the replica's own rows; based on n2; shard 1, epoch 3, log index 12, term 2
-                 at most 80 ms stale; waited 1.5 ms; 2 attempts, 3.2 ms""",
+                 at most 80 ms stale; waited 1.5 ms; 2 attempts, 3.2 ms\
+        """,
         String.join("\n", ReceiptText.lines(receipt(LOCAL_READ))));
   }
 

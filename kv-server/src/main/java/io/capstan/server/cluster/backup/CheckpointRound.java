@@ -68,22 +68,20 @@ final class CheckpointRound {
     return trial
         .take(sources, TRIAL_MILLIS)
         .whenComplete((ready, failure) -> trial.discardExcept(Set.of()))
-        .thenCompose(
-            ready -> {
-              sources.clear();
-              ready.forEach((node, checkpoint) -> sources.put(node, checkpoint.getShardsList()));
-              return passes(sources, 0);
-            });
+        .thenCompose(ready -> {
+          sources.clear();
+          ready.forEach((node, checkpoint) -> sources.put(node, checkpoint.getShardsList()));
+          return passes(sources, 0);
+        });
   }
 
   private CompletionStage<Map<String, BeginCheckpointResponse>> passes(
       Map<String, List<Integer>> sources, int pass) {
     return takePaused(sources, PAUSE_MILLIS.get(pass))
-        .exceptionallyCompose(
-            failure ->
-                pass + 1 < PAUSE_MILLIS.size() && !endsRound(failure)
-                    ? passes(sources, pass + 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            pass + 1 < PAUSE_MILLIS.size() && !endsRound(failure)
+                ? passes(sources, pass + 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<Map<String, BeginCheckpointResponse>> takePaused(
@@ -92,18 +90,16 @@ final class CheckpointRound {
     Batch batch = new Batch();
     return pauses
         .apply(end.toBuilder().setMillis(millis).build())
-        .thenCompose(
-            start ->
-                batch
-                    .take(sources, millis * 3 / 4)
-                    .thenCompose(taken -> endPause(end, start).thenApply(ended -> taken)))
-        .whenComplete(
-            (taken, failure) -> {
-              if (failure != null) {
-                Futures.ignoreFailure(pauses.apply(end)); // The pause also expires.
-              }
-              batch.discardExcept(failure == null ? taken.keySet() : Set.of());
-            });
+        .thenCompose(start ->
+            batch
+                .take(sources, millis * 3 / 4)
+                .thenCompose(taken -> endPause(end, start).thenApply(ended -> taken)))
+        .whenComplete((taken, failure) -> {
+          if (failure != null) {
+            Futures.ignoreFailure(pauses.apply(end)); // The pause also expires.
+          }
+          batch.discardExcept(failure == null ? taken.keySet() : Set.of());
+        });
   }
 
   /** Ends a pause, and fails unless the marks prove that it was never interrupted. */
@@ -111,17 +107,15 @@ final class CheckpointRound {
       PauseTransactionsRequest end, PauseTransactionsResponse start) {
     return pauses
         .apply(end)
-        .thenAccept(
-            marks -> {
-              if (marks.getShardsList().stream().anyMatch(ShardMark::getMigrated)) {
-                throw Release2Backups.refusalAfterSplit();
-              }
-              if (!marks.equals(start)) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "transactions resumed before the checkpoints were complete");
-              }
-            });
+        .thenAccept(marks -> {
+          if (marks.getShardsList().stream().anyMatch(ShardMark::getMigrated)) {
+            throw Release2Backups.refusalAfterSplit();
+          }
+          if (!marks.equals(start)) {
+            throw CapstanException.of(
+                Failure.UNAVAILABLE, "transactions resumed before the checkpoints were complete");
+          }
+        });
   }
 
   /**
@@ -162,14 +156,13 @@ final class CheckpointRound {
       var call = members.send(node, step);
       calls.put(node, call);
       return call.thenAccept(checkpoint -> add(node, checkpoint))
-          .exceptionally(
-              failure -> {
-                failures.put(node, CapstanException.from(failure).error().getMessage());
-                if (endsRound(failure)) {
-                  done.completeExceptionally(failure);
-                }
-                return null;
-              })
+          .exceptionally(failure -> {
+            failures.put(node, CapstanException.from(failure).error().getMessage());
+            if (endsRound(failure)) {
+              done.completeExceptionally(failure);
+            }
+            return null;
+          })
           .toCompletableFuture();
     }
 
@@ -200,18 +193,15 @@ final class CheckpointRound {
 
     /** Releases the other nodes' checkpoints, including those that are still being created. */
     void discardExcept(Set<String> kept) {
-      calls.forEach(
-          (node, call) -> {
-            if (!kept.contains(node)) {
-              Futures.ignoreFailure(
-                  call.thenCompose(
-                      checkpoint ->
-                          members.send(
-                              node,
-                              ShareCheckpointRequest.newBuilder()
-                                  .setDiscard(checkpoint.getCheckpoint()))));
-            }
-          });
+      calls.forEach((node, call) -> {
+        if (!kept.contains(node)) {
+          Futures.ignoreFailure(
+              call.thenCompose(checkpoint ->
+                  members.send(
+                      node,
+                      ShareCheckpointRequest.newBuilder().setDiscard(checkpoint.getCheckpoint()))));
+        }
+      });
     }
   }
 }

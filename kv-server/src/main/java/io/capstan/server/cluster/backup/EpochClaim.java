@@ -35,12 +35,11 @@ final class EpochClaim {
 
   EpochClaim(MembershipView view, Timers timers) {
     this.timers = timers;
-    view.listen(
-        state -> {
-          if (state.supports(Feature.SHARED_CHECKPOINTS)) {
-            upgradedEpoch.accumulateAndGet(state.epoch(), Math::min);
-          }
-        });
+    view.listen(state -> {
+      if (state.supports(Feature.SHARED_CHECKPOINTS)) {
+        upgradedEpoch.accumulateAndGet(state.epoch(), Math::min);
+      }
+    });
   }
 
   /**
@@ -55,17 +54,15 @@ final class EpochClaim {
     Map<String, CompletableFuture<Vote>> votes = new HashMap<>();
     state.nodes().forEach(node -> votes.put(node.getId(), vote(node.getId(), members)));
     return CompletableFuture.allOf(votes.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all -> {
-              boolean silence = votes.values().removeIf(vote -> vote.join() == Vote.NONE);
-              List<String> group = state.metadataGroup().getReplicasList();
-              if (group.stream().filter(votes::containsKey).count() <= group.size() / 2) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE, "no majority of " + group + " responds");
-              }
-              return (!silence || epoch >= upgradedEpoch.get())
-                  && votes.values().stream().allMatch(vote -> vote.join() == Vote.GRANTED);
-            });
+        .thenApply(all -> {
+          boolean silence = votes.values().removeIf(vote -> vote.join() == Vote.NONE);
+          List<String> group = state.metadataGroup().getReplicasList();
+          if (group.stream().filter(votes::containsKey).count() <= group.size() / 2) {
+            throw CapstanException.of(Failure.UNAVAILABLE, "no majority of " + group + " responds");
+          }
+          return (!silence || epoch >= upgradedEpoch.get())
+              && votes.values().stream().allMatch(vote -> vote.join() == Vote.GRANTED);
+        });
   }
 
   private CompletableFuture<Vote> vote(String node, CheckpointRound.Members members) {

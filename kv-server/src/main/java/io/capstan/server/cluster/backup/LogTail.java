@@ -79,15 +79,14 @@ record LogTail(RaftGroup replica, long start) {
     ShardEntry.Builder entry = ShardEntry.newBuilder().setRepeatsExpiry(true);
     commit.getIntentsList().stream()
         .filter(intent -> intent.getShard() == shard)
-        .forEach(
-            intent ->
-                entry
-                    .addCommandsBuilder()
-                    .getTransactionBuilder()
-                    .setAttempt(commit.getAttempt())
-                    .setResolve(intent.getIndex())
-                    .setVersion(commit.getVersion())
-                    .setTimeMillis(commit.getTimeMillis()));
+        .forEach(intent ->
+            entry
+                .addCommandsBuilder()
+                .getTransactionBuilder()
+                .setAttempt(commit.getAttempt())
+                .setResolve(intent.getIndex())
+                .setVersion(commit.getVersion())
+                .setTimeMillis(commit.getTimeMillis()));
     LogPosition last = applier.position();
     var unused =
         applier.apply(

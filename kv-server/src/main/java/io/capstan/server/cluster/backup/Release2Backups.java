@@ -136,16 +136,14 @@ public final class Release2Backups implements Checkpoints, AutoCloseable {
   private CompletionStage<String> runIfFirst(ClusterState state, long epoch) {
     return endEpoch(state, epoch)
         .thenCompose(ended -> claim.request(state, epoch, (node, step) -> send(node, epoch, step)))
-        .exceptionally(
-            failure -> {
-              throw unavailable(reason(failure));
-            })
-        .thenCompose(
-            granted ->
-                granted
-                    ? takeAndKeep(state, epoch)
-                    : CompletableFuture.completedFuture(
-                        "this node missed or lost it, or an upgrade is unfinished and a node is down or runs release 3"));
+        .exceptionally(failure -> {
+          throw unavailable(reason(failure));
+        })
+        .thenCompose(granted ->
+            granted
+                ? takeAndKeep(state, epoch)
+                : CompletableFuture.completedFuture(
+                    "this node missed or lost it, or an upgrade is unfinished and a node is down or runs release 3"));
   }
 
   private CompletionStage<?> endEpoch(ClusterState state, long epoch) {
@@ -160,14 +158,12 @@ public final class Release2Backups implements Checkpoints, AutoCloseable {
     advance.getChangeShardsBuilder().getPlanBuilder().setEpoch(epoch);
     return metadata
         .propose(advance.build())
-        .handle(
-            (done, failure) -> {
-              if (failure != null
-                  && CapstanException.from(failure).failure() != Failure.EPOCH_STALE) {
-                throw CapstanException.from(failure);
-              }
-              return true;
-            });
+        .handle((done, failure) -> {
+          if (failure != null && CapstanException.from(failure).failure() != Failure.EPOCH_STALE) {
+            throw CapstanException.from(failure);
+          }
+          return true;
+        });
   }
 
   private CompletionStage<String> takeAndKeep(ClusterState state, long epoch) {
@@ -184,12 +180,11 @@ public final class Release2Backups implements Checkpoints, AutoCloseable {
   private CompletionStage<Void> keep(long epoch, Map<String, BeginCheckpointResponse> taken) {
     return CompletableFuture.allOf(
         taken.entrySet().stream()
-            .map(
-                each ->
-                    send(
-                        each.getKey(),
-                        epoch,
-                        ShareCheckpointRequest.newBuilder().setKeep(each.getValue())))
+            .map(each ->
+                send(
+                    each.getKey(),
+                    epoch,
+                    ShareCheckpointRequest.newBuilder().setKeep(each.getValue())))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }

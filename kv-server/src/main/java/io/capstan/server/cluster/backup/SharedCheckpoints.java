@@ -85,15 +85,12 @@ final class SharedCheckpoints {
     renew(request.getEpoch());
     return Optional.ofNullable(byEpoch.get(request.getEpoch()))
         .map(Kept::checkpoint)
-        .map(
-            all ->
-                all.toBuilder()
-                    .clearShards()
-                    .addAllShards(
-                        all.getShardsList().stream()
-                            .filter(request.getShardsList()::contains)
-                            .toList())
-                    .build());
+        .map(all ->
+            all.toBuilder()
+                .clearShards()
+                .addAllShards(
+                    all.getShardsList().stream().filter(request.getShardsList()::contains).toList())
+                .build());
   }
 
   /** Returns the epoch for which a checkpoint is kept, if any. */
@@ -106,13 +103,12 @@ final class SharedCheckpoints {
 
   /** Releases the checkpoints whose lease has expired, and keeps the others from becoming idle. */
   synchronized void expire() {
-    byEpoch.forEach(
-        (epoch, kept) -> {
-          if (ticker.nanos() - kept.renewedNanos() > LEASE.toNanos()
-              || !store.touch(kept.checkpoint().getCheckpoint())) {
-            release(epoch);
-          }
-        });
+    byEpoch.forEach((epoch, kept) -> {
+      if (ticker.nanos() - kept.renewedNanos() > LEASE.toNanos()
+          || !store.touch(kept.checkpoint().getCheckpoint())) {
+        release(epoch);
+      }
+    });
   }
 
   private void release(long epoch) {

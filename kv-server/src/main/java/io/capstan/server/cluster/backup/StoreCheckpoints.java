@@ -159,9 +159,8 @@ public final class StoreCheckpoints implements AutoCloseable {
     boolean isCurrent = Long.compareUnsigned(state.epoch(), callersEpoch) >= 0;
     Set<Integer> deferred = deferredSlices.get();
     List<Integer> complete = new ArrayList<>(wanted);
-    complete.removeIf(
-        slice ->
-            deferred.contains(slice) && !(isCurrent && state.holdersOfSlice(slice).areChanging()));
+    complete.removeIf(slice ->
+        deferred.contains(slice) && !(isCurrent && state.holdersOfSlice(slice).areChanging()));
     return create(eventual.get()).addAllShards(unmoved(complete, callersEpoch)).build();
   }
 
@@ -194,14 +193,12 @@ public final class StoreCheckpoints implements AutoCloseable {
             });
     replicas.values().removeAll(lagging);
     BeginCheckpointResponse.Builder response = create(strong.get());
-    replicas.forEach(
-        (shard, replica) -> {
-          // Rows are replaced only after the group is closed, and a closed group never runs again.
-          if (replica.group().running()
-              && shards.apply(shard).filter(replica::equals).isPresent()) {
-            response.addShards(shard);
-          }
-        });
+    replicas.forEach((shard, replica) -> {
+      // Rows are replaced only after the group is closed, and a closed group never runs again.
+      if (replica.group().running() && shards.apply(shard).filter(replica::equals).isPresent()) {
+        response.addShards(shard);
+      }
+    });
     return response.build();
   }
 
@@ -237,11 +234,10 @@ public final class StoreCheckpoints implements AutoCloseable {
   private List<Integer> unmoved(List<Integer> slices, long callersEpoch) {
     ClusterState state = view.get();
     return slices.stream()
-        .filter(
-            slice ->
-                Long.compareUnsigned(
-                        state.holdersOfSlice(slice).placed().getChangedEpoch(), callersEpoch)
-                    <= 0)
+        .filter(slice ->
+            Long.compareUnsigned(
+                    state.holdersOfSlice(slice).placed().getChangedEpoch(), callersEpoch)
+                <= 0)
         .toList();
   }
 
@@ -307,11 +303,10 @@ public final class StoreCheckpoints implements AutoCloseable {
         checkpoint.files.stream()
             .filter(each -> each.getName().equals(request.getFile()))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.INVALID_ARGUMENT,
-                        "the checkpoint has no file \"" + request.getFile() + "\""));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.INVALID_ARGUMENT,
+                    "the checkpoint has no file \"" + request.getFile() + "\""));
     long left = file.getSize() - request.getOffset();
     if (request.getOffset() < 0 || left <= 0) {
       return ReadCheckpointResponse.getDefaultInstance();
@@ -348,16 +343,15 @@ public final class StoreCheckpoints implements AutoCloseable {
   void endIdle() {
     boolean full = !diskHasRoom.getAsBoolean();
     long now = ticker.nanos();
-    open.forEach(
-        (id, checkpoint) -> {
-          if (full || now - checkpoint.usedNanos > IDLE_MAX.toNanos()) {
-            LOG.warn(
-                "Releasing checkpoint {} before its backup has finished: {}",
-                checkpoint.directory,
-                full ? "disk space is low" : "it has been idle for too long");
-            end(id);
-          }
-        });
+    open.forEach((id, checkpoint) -> {
+      if (full || now - checkpoint.usedNanos > IDLE_MAX.toNanos()) {
+        LOG.warn(
+            "Releasing checkpoint {} before its backup has finished: {}",
+            checkpoint.directory,
+            full ? "disk space is low" : "it has been idle for too long");
+        end(id);
+      }
+    });
   }
 
   @Override

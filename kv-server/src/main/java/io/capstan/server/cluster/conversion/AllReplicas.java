@@ -151,11 +151,10 @@ public final class AllReplicas {
     Map<K, CompletableFuture<T>> stages = new LinkedHashMap<>();
     items.forEach(item -> stages.put(item, work.apply(item).toCompletableFuture()));
     return CompletableFuture.allOf(stages.values().toArray(new CompletableFuture<?>[0]))
-        .thenApply(
-            all -> {
-              Map<K, T> results = new LinkedHashMap<>();
-              stages.forEach((item, stage) -> results.put(item, stage.join()));
-              return results;
-            });
+        .thenApply(all -> {
+          Map<K, T> results = new LinkedHashMap<>();
+          stages.forEach((item, stage) -> results.put(item, stage.join()));
+          return results;
+        });
   }
 }

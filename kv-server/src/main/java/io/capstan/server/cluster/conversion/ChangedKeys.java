@@ -73,12 +73,11 @@ final class ChangedKeys {
     return AllReplicas.forEach(
             byNode.entrySet(),
             each -> replicas.call(each.getKey(), replica -> replica.readAll(each.getValue())))
-        .thenCompose(
-            results -> {
-              Map<ReplicaKey, Responses> responses = new HashMap<>();
-              results.forEach((asked, rows) -> merge(asked.getValue(), rows, responses));
-              return readSingly(addComplete(wanted, responses, batch), batch);
-            })
+        .thenCompose(results -> {
+          Map<ReplicaKey, Responses> responses = new HashMap<>();
+          results.forEach((asked, rows) -> merge(asked.getValue(), rows, responses));
+          return readSingly(addComplete(wanted, responses, batch), batch);
+        })
         .thenCompose(done -> readInto(batch));
   }
 
@@ -135,11 +134,10 @@ final class ChangedKeys {
     return AllReplicas.forEach(
             replicas.holders(key.slice()),
             node -> replicas.call(node, replica -> replica.read(key)))
-        .thenApply(
-            rows ->
-                rows.values().stream()
-                    .flatMap(Optional::stream)
-                    .reduce((a, b) -> LastWriteWins.merge(a, b).row()));
+        .thenApply(rows ->
+            rows.values().stream()
+                .flatMap(Optional::stream)
+                .reduce((a, b) -> LastWriteWins.merge(a, b).row()));
   }
 
   /** Adds a key's row. A key without one has expired long ago, or was lost before its sync. */

@@ -111,16 +111,15 @@ final class ConversionRun {
     ConversionCheckpoint start = copier.reached();
     return catchUp()
         .thenCompose(caughtUp -> obstacle(context.view().get()))
-        .thenCompose(
-            obstacle -> {
-              if (!obstacle.isEmpty()) {
-                isWaiting = true;
-                status.waitFor(obstacle);
-              }
-              return obstacle.isEmpty() && now() - earliestPauseNanos >= 0
-                  ? target.settle().thenApply(settled -> judge(start, startNanos))
-                  : idle();
-            });
+        .thenCompose(obstacle -> {
+          if (!obstacle.isEmpty()) {
+            isWaiting = true;
+            status.waitFor(obstacle);
+          }
+          return obstacle.isEmpty() && now() - earliestPauseNanos >= 0
+              ? target.settle().thenApply(settled -> judge(start, startNanos))
+              : idle();
+        });
   }
 
   /** Returns what a pause would wait for in vain, or an empty string. */

@@ -58,29 +58,27 @@ public final class EventualSource implements ConversionSource {
 
   @Override
   public CompletionStage<Batch> next() {
-    return replicas.start(
-        state -> {
-          if (!keys.isEmpty()) {
-            return read(false);
-          }
-          Map<String, EventualReply> listed = listedAtFence;
-          listedAtFence = null;
-          return (listed == null ? list(state) : CompletableFuture.completedFuture(listed))
-              .thenCompose(this::plan)
-              .thenCompose(planned -> read(true));
-        });
+    return replicas.start(state -> {
+      if (!keys.isEmpty()) {
+        return read(false);
+      }
+      Map<String, EventualReply> listed = listedAtFence;
+      listedAtFence = null;
+      return (listed == null ? list(state) : CompletableFuture.completedFuture(listed))
+          .thenCompose(this::plan)
+          .thenCompose(planned -> read(true));
+    });
   }
 
   @Override
   public CompletionStage<?> fence(ClusterState paused) {
-    return replicas.start(
-        state -> {
-          fenceEpoch = paused.eventual(conversion.getSource()).getFenceEpoch();
-          // Unread keys or open scans would make the listing obsolete before it is used.
-          boolean isIdle = keys.isEmpty() && scans.slices().isEmpty();
-          return list(state.epoch() < paused.epoch() ? paused : state)
-              .thenAccept(listed -> listedAtFence = isIdle ? listed : null);
-        });
+    return replicas.start(state -> {
+      fenceEpoch = paused.eventual(conversion.getSource()).getFenceEpoch();
+      // Unread keys or open scans would make the listing obsolete before it is used.
+      boolean isIdle = keys.isEmpty() && scans.slices().isEmpty();
+      return list(state.epoch() < paused.epoch() ? paused : state)
+          .thenAccept(listed -> listedAtFence = isIdle ? listed : null);
+    });
   }
 
   @Override
@@ -111,30 +109,27 @@ public final class EventualSource implements ConversionSource {
     List<Integer> scanning = scans.slices();
     hasListedAll = scanning.isEmpty() && listed.values().stream().noneMatch(EventualReply::getMore);
     waiting.clear();
-    listed.forEach(
-        (node, reply) -> {
-          TrackerCursor cursor = cursors.get(node);
-          if (cursor == null || cursor.tracker() != reply.getTracker()) {
-            cursors.put(node, new TrackerCursor(reply.getTracker()));
-          }
-          waiting.addAll(reply.getWholeList());
-          latestStampMillis = Math.max(latestStampMillis, reply.getLatestStampMillis());
-        });
+    listed.forEach((node, reply) -> {
+      TrackerCursor cursor = cursors.get(node);
+      if (cursor == null || cursor.tracker() != reply.getTracker()) {
+        cursors.put(node, new TrackerCursor(reply.getTracker()));
+      }
+      waiting.addAll(reply.getWholeList());
+      latestStampMillis = Math.max(latestStampMillis, reply.getLatestStampMillis());
+    });
     scanning.forEach(waiting::remove);
     return scans
         .begin(waiting, slice -> allMarks(listed, slice))
-        .thenAccept(
-            begun -> {
-              waiting.removeAll(begun);
-              listed.forEach((node, reply) -> queueKeys(node, reply, begun));
-            });
+        .thenAccept(begun -> {
+          waiting.removeAll(begun);
+          listed.forEach((node, reply) -> queueKeys(node, reply, begun));
+        });
   }
 
   private List<Marks> allMarks(Map<String, EventualReply> listed, int slice) {
     List<Marks> marks = new ArrayList<>();
-    listed.forEach(
-        (node, reply) ->
-            marks.add(new Marks(cursor(node), slice, reply.getSequence(), reply.getSequence())));
+    listed.forEach((node, reply) ->
+        marks.add(new Marks(cursor(node), slice, reply.getSequence(), reply.getSequence())));
     return marks;
   }
 

@@ -55,14 +55,13 @@ public final class EventualTarget implements ConversionTarget {
   }
 
   private CompletionStage<ClusterState> write(List<CopiedRow> rows, Stamp pass) {
-    return replicas.start(
-        state -> {
-          requireCurrentRun(state);
-          return AllReplicas.forEach(
-                  byNode(rows, pass).entrySet(), each -> store(each.getKey(), each.getValue()))
-              // A slice's next replica may have copied it before these rows arrived.
-              .thenApply(stored -> replicas.requireStable());
-        });
+    return replicas.start(state -> {
+      requireCurrentRun(state);
+      return AllReplicas.forEach(
+              byNode(rows, pass).entrySet(), each -> store(each.getKey(), each.getValue()))
+          // A slice's next replica may have copied it before these rows arrived.
+          .thenApply(stored -> replicas.requireStable());
+    });
   }
 
   @Override

@@ -36,13 +36,12 @@ public final class FenceRollout {
   private CompletionStage<WriteOutcome> drain(int shard, Command fence, long deadlineNanos) {
     return steps
         .call(shard, fence, deadlineNanos)
-        .thenCompose(
-            outcome -> {
-              if (outcome.getNumber() == 0) {
-                return CompletableFuture.completedFuture(outcome);
-              }
-              steps.requireTime(deadlineNanos, shard, "still has transactions in progress");
-              return drain(shard, fence, deadlineNanos);
-            });
+        .thenCompose(outcome -> {
+          if (outcome.getNumber() == 0) {
+            return CompletableFuture.completedFuture(outcome);
+          }
+          steps.requireTime(deadlineNanos, shard, "still has transactions in progress");
+          return drain(shard, fence, deadlineNanos);
+        });
   }
 }

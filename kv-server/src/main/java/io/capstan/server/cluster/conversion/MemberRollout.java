@@ -33,17 +33,16 @@ public record MemberRollout(MemberCalls members, ConversionStores stores) {
         isReadOnly && keyspace.getMode() == Mode.MODE_EVENTUAL
             ? drain(state, keyspace)
             : spread(state, keyspace);
-    return enforced.exceptionally(
-        failure -> {
-          throw CapstanException.of(
-              Failure.OUTCOME_UNKNOWN,
-              "keyspace '%s' is set to %s writes, but may still %s some (%s); repeat the command to wait again"
-                  .formatted(
-                      keyspace.getName(),
-                      isReadOnly ? "refuse" : "accept",
-                      isReadOnly ? "accept" : "refuse",
-                      CapstanException.from(failure).error().getMessage()));
-        });
+    return enforced.exceptionally(failure -> {
+      throw CapstanException.of(
+          Failure.OUTCOME_UNKNOWN,
+          "keyspace '%s' is set to %s writes, but may still %s some (%s); repeat the command to wait again"
+              .formatted(
+                  keyspace.getName(),
+                  isReadOnly ? "refuse" : "accept",
+                  isReadOnly ? "accept" : "refuse",
+                  CapstanException.from(failure).error().getMessage()));
+    });
   }
 
   /** Delivers a keyspace's fence to all of its shards, and to the members that respond. */
@@ -82,17 +81,16 @@ public record MemberRollout(MemberCalls members, ConversionStores stores) {
             .map(reply -> reply.handle((done, failure) -> failure == null ? "" : message(failure)))
             .toList();
     return CompletableFuture.allOf(errors.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () -> {
-              String all =
-                  errors.stream()
-                      .map(CompletableFuture::join)
-                      .filter(error -> !error.isEmpty())
-                      .collect(Collectors.joining("; "));
-              if (!all.isEmpty()) {
-                throw CapstanException.of(Failure.UNAVAILABLE, all);
-              }
-            });
+        .thenRun(() -> {
+          String all =
+              errors.stream()
+                  .map(CompletableFuture::join)
+                  .filter(error -> !error.isEmpty())
+                  .collect(Collectors.joining("; "));
+          if (!all.isEmpty()) {
+            throw CapstanException.of(Failure.UNAVAILABLE, all);
+          }
+        });
   }
 
   static String message(Throwable failure) {

@@ -39,11 +39,10 @@ public final class MemberSteps implements MemberCalls {
     ConversionCall sent = call.toBuilder().setClusterIncarnation(view.get().incarnation()).build();
     CompletableFuture<ConversionReply> reply =
         CompletableFuture.completedFuture(sent)
-            .thenCompose(
-                it ->
-                    member.getId().equals(context.self())
-                        ? answer(it)
-                        : context.peers().call(member, it, timeout));
+            .thenCompose(it ->
+                member.getId().equals(context.self())
+                    ? answer(it)
+                    : context.peers().call(member, it, timeout));
     return context
         .timers()
         .failAfter(view.plusRoundTrips(timeout, 5), reply)
@@ -83,11 +82,10 @@ public final class MemberSteps implements MemberCalls {
     return known
         .exceptionallyCompose(
             late -> refusal(Failure.UNAVAILABLE, "it cannot fetch the metadata of epoch " + epoch))
-        .thenCompose(
-            state ->
-                view.storedEpoch() >= epoch
-                    ? CompletableFuture.allOf()
-                    : refusal(Failure.UNAVAILABLE, "it cannot store the metadata; see its log"));
+        .thenCompose(state ->
+            view.storedEpoch() >= epoch
+                ? CompletableFuture.allOf()
+                : refusal(Failure.UNAVAILABLE, "it cannot store the metadata; see its log"));
   }
 
   private void fetchUntil(CompletableFuture<?> known, long epoch) {

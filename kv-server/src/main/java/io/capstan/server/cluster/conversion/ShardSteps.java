@@ -33,15 +33,14 @@ record ShardSteps(ShardCalls shards, Ticker ticker) {
   CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
     return CompletableFuture.completedFuture(command)
         .thenCompose(sent -> shards.call(shard, sent, deadlineNanos))
-        .thenApply(
-            outcome -> {
-              if (outcome.getErrorValue() != 0) {
-                throw CapstanException.of(
-                    Failure.of(outcome.getError()),
-                    "shard %d: %s".formatted(shard, outcome.getMessage()));
-              }
-              return outcome;
-            });
+        .thenApply(outcome -> {
+          if (outcome.getErrorValue() != 0) {
+            throw CapstanException.of(
+                Failure.of(outcome.getError()),
+                "shard %d: %s".formatted(shard, outcome.getMessage()));
+          }
+          return outcome;
+        });
   }
 
   /** Runs an action for all items at once, and returns the results in order when all have ended. */

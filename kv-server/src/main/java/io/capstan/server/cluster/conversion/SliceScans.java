@@ -78,16 +78,15 @@ final class SliceScans {
     long free = Math.max(0, PAGES_MAX - scans.size());
     long count = free * Math.max(1, Limits.SCAN_ROWS_MAX / Math.max(1, sliceRows));
     return AllReplicas.forEach(waiting.stream().limit(count).toList(), this::plan)
-        .thenApply(
-            plans -> {
-              Map<List<String>, Scan> latest = new HashMap<>();
-              plans.forEach((slice, plan) -> add(slice, plan, marks.apply(slice), latest));
-              plans.values().stream()
-                  .mapToLong(Plan::rows)
-                  .average()
-                  .ifPresent(rows -> sliceRows = (long) rows);
-              return plans.keySet();
-            });
+        .thenApply(plans -> {
+          Map<List<String>, Scan> latest = new HashMap<>();
+          plans.forEach((slice, plan) -> add(slice, plan, marks.apply(slice), latest));
+          plans.values().stream()
+              .mapToLong(Plan::rows)
+              .average()
+              .ifPresent(rows -> sliceRows = (long) rows);
+          return plans.keySet();
+        });
   }
 
   private void add(
@@ -106,15 +105,14 @@ final class SliceScans {
   private CompletionStage<Plan> plan(int slice) {
     List<String> holders = replicas.holders(slice).stream().sorted().toList();
     return AllReplicas.forEach(holders, node -> digest(node, slice))
-        .thenApply(
-            digests -> {
-              List<Optional<SliceSum>> distinct = digests.values().stream().distinct().toList();
-              long rows = distinct.get(0).map(SliceSum::rows).orElse((long) Limits.SCAN_ROWS_MAX);
-              if (distinct.size() > 1 || distinct.get(0).isEmpty()) {
-                return new Plan(holders, rows);
-              }
-              return new Plan(rows == 0 ? List.of() : List.of(replicas.nearest(slice)), rows);
-            });
+        .thenApply(digests -> {
+          List<Optional<SliceSum>> distinct = digests.values().stream().distinct().toList();
+          long rows = distinct.get(0).map(SliceSum::rows).orElse((long) Limits.SCAN_ROWS_MAX);
+          if (distinct.size() > 1 || distinct.get(0).isEmpty()) {
+            return new Plan(holders, rows);
+          }
+          return new Plan(rows == 0 ? List.of() : List.of(replicas.nearest(slice)), rows);
+        });
   }
 
   private CompletionStage<Optional<SliceSum>> digest(String node, int slice) {
@@ -132,11 +130,10 @@ final class SliceScans {
     long fit = Math.min((batch.room() + rows - 1) / rows, BYTES_AT_ONCE / pageBytes);
     List<Scan> first = scans.stream().limit(Math.max(1, Math.min(PAGES_MAX, fit))).toList();
     return AllReplicas.forEach(first, scan -> page(scan, rows))
-        .thenAccept(
-            pages -> {
-              pageBytes = 1 + pages.values().stream().mapToLong(RowPage::bytes).max().orElse(0);
-              pages.forEach((scan, page) -> advance(scan, page, batch));
-            });
+        .thenAccept(pages -> {
+          pageBytes = 1 + pages.values().stream().mapToLong(RowPage::bytes).max().orElse(0);
+          pages.forEach((scan, page) -> advance(scan, page, batch));
+        });
   }
 
   private void advance(Scan scan, RowPage page, ReadRows batch) {

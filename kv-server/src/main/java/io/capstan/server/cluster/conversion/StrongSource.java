@@ -145,14 +145,12 @@ public final class StrongSource implements ConversionSource {
         .filter(each -> each.getIncarnation() == keyspace.getIncarnation())
         .filter(each -> each.getConversion().getState() == Conversion.State.STATE_PAUSED)
         .findAny()
-        .map(
-            source ->
-                new FenceRollout(steps.shards(), steps.ticker())
-                    .apply(paused, source, ShardSteps.TIMEOUT))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    CapstanException.of(Failure.UNAVAILABLE, "the pause has already ended")));
+        .map(source ->
+            new FenceRollout(steps.shards(), steps.ticker())
+                .apply(paused, source, ShardSteps.TIMEOUT))
+        .orElseGet(() ->
+            CompletableFuture.failedFuture(
+                CapstanException.of(Failure.UNAVAILABLE, "the pause has already ended")));
   }
 
   @Override

@@ -90,16 +90,12 @@ public final class StrongTarget implements ConversionTarget {
     }
     long pass = passes.incrementAndGet();
     return configure(state)
-        .thenCompose(
-            done ->
-                ShardSteps.inParallel(
-                    byShard.entrySet(),
-                    part ->
-                        store(
-                            part.getKey(),
-                            pass,
-                            part.getValue(),
-                            steps.deadline(ShardSteps.TIMEOUT))));
+        .thenCompose(done ->
+            ShardSteps.inParallel(
+                byShard.entrySet(),
+                part ->
+                    store(
+                        part.getKey(), pass, part.getValue(), steps.deadline(ShardSteps.TIMEOUT))));
   }
 
   /**
@@ -109,16 +105,15 @@ public final class StrongTarget implements ConversionTarget {
       int shard, long pass, List<CopiedRow> rows, long deadlineNanos) {
     return steps
         .call(shard, command(pass, leading(rows)), deadlineNanos)
-        .thenCompose(
-            outcome -> {
-              int stored = (int) outcome.getNumber();
-              if (stored == rows.size()) {
-                return CompletableFuture.completedFuture(outcome);
-              }
-              long deadline = stored == 0 ? deadlineNanos : steps.deadline(ShardSteps.TIMEOUT);
-              steps.requireTime(deadline, shard, "is busy with index entries");
-              return store(shard, pass, rows.subList(stored, rows.size()), deadline);
-            });
+        .thenCompose(outcome -> {
+          int stored = (int) outcome.getNumber();
+          if (stored == rows.size()) {
+            return CompletableFuture.completedFuture(outcome);
+          }
+          long deadline = stored == 0 ? deadlineNanos : steps.deadline(ShardSteps.TIMEOUT);
+          steps.requireTime(deadline, shard, "is busy with index entries");
+          return store(shard, pass, rows.subList(stored, rows.size()), deadline);
+        });
   }
 
   private static ImportRows.Builder leading(List<CopiedRow> rows) {
@@ -170,15 +165,14 @@ public final class StrongTarget implements ConversionTarget {
   private CompletionStage<WriteOutcome> configure(Shard shard, Command indexes) {
     return steps
         .call(shard.getId(), indexes, steps.deadline(ShardSteps.TIMEOUT))
-        .thenApply(
-            outcome -> {
-              if (outcome.getNumber() > 0) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "shard %d is still building an index".formatted(shard.getId()));
-              }
-              return outcome;
-            });
+        .thenApply(outcome -> {
+          if (outcome.getNumber() > 0) {
+            throw CapstanException.of(
+                Failure.UNAVAILABLE,
+                "shard %d is still building an index".formatted(shard.getId()));
+          }
+          return outcome;
+        });
   }
 
   @Override
@@ -220,14 +214,12 @@ public final class StrongTarget implements ConversionTarget {
     long deadline = steps.deadline(ShardSteps.TIMEOUT);
     List<Shard> shards = shards(state);
     return configure(state)
-        .thenCompose(
-            done ->
-                ShardSteps.inParallel(shards, shard -> steps.call(shard.getId(), pass, deadline)))
+        .thenCompose(done ->
+            ShardSteps.inParallel(shards, shard -> steps.call(shard.getId(), pass, deadline)))
         .thenApply(outcomes -> entriesByNode(shards, outcomes))
-        .thenCompose(
-            entries ->
-                ShardSteps.inParallel(
-                    entries.entrySet(), each -> await(state, each.getKey(), each.getValue())));
+        .thenCompose(entries ->
+            ShardSteps.inParallel(
+                entries.entrySet(), each -> await(state, each.getKey(), each.getValue())));
   }
 
   private static Map<String, AppliedEntries.Builder> entriesByNode(
@@ -248,11 +240,10 @@ public final class StrongTarget implements ConversionTarget {
     Node member =
         state
             .node(node)
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.UNAVAILABLE,
-                        "the replicas of node %s have not been replaced yet".formatted(node)));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.UNAVAILABLE,
+                    "the replicas of node %s have not been replaced yet".formatted(node)));
     ConversionCall call =
         ConversionCall.newBuilder()
             .setClusterIncarnation(state.incarnation())

@@ -70,9 +70,8 @@ public final class MetadataEvents implements Consumer<ClusterState> {
     for (Shard group : after.groups()) {
       before
           .findGroup(group.getLineage())
-          .ifPresent(
-              known ->
-                  moved(after.nameOf(group), known.getReplicasList(), group.getReplicasList()));
+          .ifPresent(known ->
+              moved(after.nameOf(group), known.getReplicasList(), group.getReplicasList()));
     }
   }
 

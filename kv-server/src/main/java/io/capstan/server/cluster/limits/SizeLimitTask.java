@@ -94,12 +94,11 @@ public final class SizeLimitTask {
       Futures.onCompletion(
           CompletableFuture.completedFuture(state)
               .thenCompose(this::reports)
-              .thenCompose(
-                  reports ->
-                      judge(
-                          limited,
-                          KeyspaceSize.of(
-                              limited, reports.stream().map(this::sinceLastFlip).toList()))),
+              .thenCompose(reports ->
+                  judge(
+                      limited,
+                      KeyspaceSize.of(
+                          limited, reports.stream().map(this::sinceLastFlip).toList()))),
           (done, failure) -> {
             if (failure != null) {
               LOG.info(
@@ -185,14 +184,12 @@ public final class SizeLimitTask {
     }
     return propose
         .apply(MetadataCommand.newBuilder().setSetOverLimit(verdicts).build())
-        .thenAccept(
-            result ->
-                changed.forEach(
-                    (before, bytes) ->
-                        result.getMetadata().getKeyspacesList().stream()
-                            .filter(after -> after.getIncarnation() == before.getIncarnation())
-                            .filter(after -> after.getOverLimit() != before.getOverLimit())
-                            .forEach(after -> log(after, bytes))));
+        .thenAccept(result ->
+            changed.forEach((before, bytes) ->
+                result.getMetadata().getKeyspacesList().stream()
+                    .filter(after -> after.getIncarnation() == before.getIncarnation())
+                    .filter(after -> after.getOverLimit() != before.getOverLimit())
+                    .forEach(after -> log(after, bytes))));
   }
 
   private static void log(Keyspace keyspace, long bytes) {

@@ -114,11 +114,10 @@ public final class ReceivedFiles {
     synchronized (summarizing) {
       var summary = new FileSummary();
       try (var entries = new SstEntries(paths.rows(file))) {
-        entries.forEachRemaining(
-            entry -> {
-              Row row = check.apply(entry);
-              summary.add(RowKey.parse(entry.key()), row);
-            });
+        entries.forEachRemaining(entry -> {
+          Row row = check.apply(entry);
+          summary.add(RowKey.parse(entry.key()), row);
+        });
       }
       return summary.finish(size, paths.expiries(file));
     }

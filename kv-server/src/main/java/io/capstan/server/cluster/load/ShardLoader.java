@@ -54,17 +54,13 @@ public record ShardLoader(
     StrongShard log =
         shards
             .log(file.getShard())
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.NOT_A_REPLICA, "the shard is not open on the node"));
+            .orElseThrow(() ->
+                CapstanException.of(Failure.NOT_A_REPLICA, "the shard is not open on the node"));
     LoadStep.Ingest summary =
         files
             .summary(file)
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.UNAVAILABLE, "the node lacks the file; send it again"));
+            .orElseThrow(() ->
+                CapstanException.of(Failure.UNAVAILABLE, "the node lacks the file; send it again"));
     Command command =
         command(file, LoadStep.newBuilder().setIngest(summary.toBuilder().setAfter(after)));
     return positionIn(writeOnceUnlocked(log, command));

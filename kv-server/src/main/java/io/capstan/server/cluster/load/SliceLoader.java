@@ -62,15 +62,12 @@ public record SliceLoader(
         .read(LoadRequest.parser())
         .filter(last -> last.getEpoch() >= moved)
         .map(last -> last.getIngest().getResult())
-        .filter(
-            result ->
-                store.get(
-                        new ReplicaKey(
-                                slice.getKeyspaceIncarnation(),
-                                slice.getSlice(),
-                                result.getLastKey())
-                            .toBytes())
-                    != null)
+        .filter(result ->
+            store.get(
+                    new ReplicaKey(
+                            slice.getKeyspaceIncarnation(), slice.getSlice(), result.getLastKey())
+                        .toBytes())
+                != null)
         .orElse(LoadPosition.getDefaultInstance());
   }
 

@@ -85,10 +85,9 @@ public final class ArrivingSlices {
     }
     List<Node> sources =
         state.nodes().stream()
-            .filter(
-                node ->
-                    wanted.stream()
-                        .anyMatch(slice -> state.replicasOfSlice(slice).contains(node.getId())))
+            .filter(node ->
+                wanted.stream()
+                    .anyMatch(slice -> state.replicasOfSlice(slice).contains(node.getId())))
             .toList();
     Map<String, Long> nodeEpochs = timeout.awaitEnd(epochs.of(sources));
     unresponsive.note(sources, nodeEpochs.keySet());

@@ -99,9 +99,8 @@ public final class DepartedSlices {
 
   private boolean hasRows(ClusterState state, int slice) {
     return eventual(state).stream()
-        .anyMatch(
-            keyspace ->
-                merger.hasDeferred(keyspace.getIncarnation(), slice)
-                    || rows.hasRows(keyspace.getIncarnation(), slice));
+        .anyMatch(keyspace ->
+            merger.hasDeferred(keyspace.getIncarnation(), slice)
+                || rows.hasRows(keyspace.getIncarnation(), slice));
   }
 }

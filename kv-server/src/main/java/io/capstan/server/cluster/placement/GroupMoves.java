@@ -154,11 +154,9 @@ public final class GroupMoves {
   /** Returns true if any of the nodes is currently receiving a replica of any group. */
   private static boolean isReceiving(ClusterState state, Set<String> nodes) {
     return state.groups().stream()
-        .anyMatch(
-            group ->
-                group.getNextReplicasList().stream()
-                    .anyMatch(
-                        node -> nodes.contains(node) && !group.getReplicasList().contains(node)));
+        .anyMatch(group ->
+            group.getNextReplicasList().stream()
+                .anyMatch(node -> nodes.contains(node) && !group.getReplicasList().contains(node)));
   }
 
   /** Returns the nodes that gain a replica under the plan. */
@@ -307,12 +305,10 @@ public final class GroupMoves {
     requireStayingVoters(replica, List.copyOf(voters), planned);
     return lostDisk(state, voters)
         .map(peer -> new VoterSteps.Step(false, peer))
-        .or(
-            () ->
-                VoterSteps.next(voters, planned, replica.peerId(), replica.voters().unresponsive()))
-        .map(
-            step ->
-                take(step, replica, voters, state).thenRun(() -> stepped.add(group.getLineage())))
+        .or(() ->
+            VoterSteps.next(voters, planned, replica.peerId(), replica.voters().unresponsive()))
+        .map(step ->
+            take(step, replica, voters, state).thenRun(() -> stepped.add(group.getLineage())))
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 

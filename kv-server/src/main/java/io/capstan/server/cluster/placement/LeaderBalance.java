@@ -133,18 +133,16 @@ public final class LeaderBalance {
   private void balance(Map<String, HelloResponse> hellos) {
     ClusterState state = view.get();
     new LeaderLoads(self, state, led(shards.get()), hellos)
-        .next(
-            (lineage, node) ->
-                backoff.allows(node, ticker.nanos())
-                    && group(lineage).filter(group -> group.isCurrent(node)).isPresent())
-        .ifPresent(
-            transfer -> {
-              LOG.info(
-                  "Transferring leadership of {} to {} to balance leaders",
-                  state.nameOf(state.group(transfer.lineage())),
-                  transfer.node());
-              group(transfer.lineage()).ifPresent(group -> handOver(group, transfer.node()));
-            });
+        .next((lineage, node) ->
+            backoff.allows(node, ticker.nanos())
+                && group(lineage).filter(group -> group.isCurrent(node)).isPresent())
+        .ifPresent(transfer -> {
+          LOG.info(
+              "Transferring leadership of {} to {} to balance leaders",
+              state.nameOf(state.group(transfer.lineage())),
+              transfer.node());
+          group(transfer.lineage()).ifPresent(group -> handOver(group, transfer.node()));
+        });
   }
 
   private void handOver(RaftGroup group, String node) {

@@ -39,14 +39,13 @@ final class LeaderLoads {
   LeaderLoads(String self, ClusterState state, List<Long> own, Map<String, HelloResponse> hellos) {
     this.self = self;
     this.state = state;
-    hellos.forEach(
-        (node, hello) -> {
-          if (hello.getLedLineagesCount() > 0) {
-            note(node, hello.getLedLineagesList());
-          } else if (hello.hasLeads()) {
-            counts.put(node, hello.getLeads()); // Release 2 reports only the number.
-          }
-        });
+    hellos.forEach((node, hello) -> {
+      if (hello.getLedLineagesCount() > 0) {
+        note(node, hello.getLedLineagesList());
+      } else if (hello.hasLeads()) {
+        counts.put(node, hello.getLeads()); // Release 2 reports only the number.
+      }
+    });
     note(self, own);
     LeaderRanks ranks = new LeaderRanks(state);
     counts.keySet().removeIf(node -> ranks.of(node) != ranks.of(self));
@@ -120,10 +119,8 @@ final class LeaderLoads {
   private Stream<Transfer> transfersFrom(String leader) {
     return led.getOrDefault(leader, List.of()).stream()
         .filter(shard -> !isMigrating(state, shard.getLineage()))
-        .flatMap(
-            shard ->
-                shard.getReplicasList().stream()
-                    .map(node -> new Transfer(shard.getLineage(), node)))
+        .flatMap(shard ->
+            shard.getReplicasList().stream().map(node -> new Transfer(shard.getLineage(), node)))
         .filter(hop -> !hop.node().equals(leader) && counts.containsKey(hop.node()));
   }
 

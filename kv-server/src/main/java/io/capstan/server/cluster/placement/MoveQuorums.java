@@ -70,10 +70,8 @@ record MoveQuorums(
     return skipped.stream().allMatch(lost.or(fenced::contains))
         && intersectLocalMajorities(merged, lost)
         && keyspaces.stream()
-            .allMatch(
-                keyspace ->
-                    merged.size()
-                        >= Math.min(attainable, EventualSlices.needed(keyspace, replicas)));
+            .allMatch(keyspace ->
+                merged.size() >= Math.min(attainable, EventualSlices.needed(keyspace, replicas)));
   }
 
   /** Returns the replicas of a shrunken set that need the writes, so that every read finds them. */
@@ -92,12 +90,11 @@ record MoveQuorums(
    */
   private boolean intersectLocalMajorities(Collection<String> nodes, Predicate<String> lost) {
     return changedMajorities(slice.getReplicasList())
-        .allMatch(
-            majority ->
-                majority.isIntersectedBy(nodes::contains)
-                    || majority.replicas().stream()
-                        .filter(majority::counts)
-                        .allMatch(node -> nodes.contains(node) || isGivenUp(node, lost)));
+        .allMatch(majority ->
+            majority.isIntersectedBy(nodes::contains)
+                || majority.replicas().stream()
+                    .filter(majority::counts)
+                    .allMatch(node -> nodes.contains(node) || isGivenUp(node, lost)));
   }
 
   /** Returns true for a lost replica that leaves in this move or a later one of the plan. */

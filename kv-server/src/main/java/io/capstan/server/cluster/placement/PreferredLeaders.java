@@ -124,13 +124,12 @@ public final class PreferredLeaders {
         node,
         state.regionOf(node));
     return Handover.to(replica, node)
-        .thenAccept(
-            tookOver -> {
-              if (tookOver) {
-                holds.observe(node, ranks, ticker.nanos());
-              } else {
-                holds.failedToLead(node, ranks, ticker.nanos());
-              }
-            });
+        .thenAccept(tookOver -> {
+          if (tookOver) {
+            holds.observe(node, ranks, ticker.nanos());
+          } else {
+            holds.failedToLead(node, ranks, ticker.nanos());
+          }
+        });
   }
 }

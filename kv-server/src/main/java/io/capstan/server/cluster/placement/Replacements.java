@@ -121,13 +121,12 @@ public final class Replacements {
             .build();
     return changes
         .change(request)
-        .thenAccept(
-            planned ->
-                LOG.warn(
-                    "Node {} has been unresponsive for {} s; replacing it with {}",
-                    from,
-                    after.toSeconds(),
-                    to));
+        .thenAccept(planned ->
+            LOG.warn(
+                "Node {} has been unresponsive for {} s; replacing it with {}",
+                from,
+                after.toSeconds(),
+                to));
   }
 
   /**

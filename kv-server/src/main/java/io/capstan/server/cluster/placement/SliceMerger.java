@@ -92,10 +92,9 @@ public final class SliceMerger {
       throws InterruptedException {
     List<BulkCopy.Wanted> wanted = new ArrayList<>();
     for (Keyspace keyspace : eventual(state)) {
-      sources.forEach(
-          (slice, nodes) ->
-              wanted.add(
-                  new BulkCopy.Wanted(new KeyspaceSlice(keyspace.getIncarnation(), slice), nodes)));
+      sources.forEach((slice, nodes) ->
+          wanted.add(
+              new BulkCopy.Wanted(new KeyspaceSlice(keyspace.getIncarnation(), slice), nodes)));
     }
     return bulk.copy(wanted);
   }
@@ -109,13 +108,10 @@ public final class SliceMerger {
       ClusterState state, Map<Integer, List<String>> sources) throws InterruptedException {
     List<EqualSources.Query> queries = new ArrayList<>();
     for (Keyspace keyspace : eventual(state)) {
-      sources.forEach(
-          (slice, nodes) ->
-              queries.add(
-                  new EqualSources.Query(
-                      new KeyspaceSlice(keyspace.getIncarnation(), slice),
-                      own(state, slice),
-                      nodes)));
+      sources.forEach((slice, nodes) ->
+          queries.add(
+              new EqualSources.Query(
+                  new KeyspaceSlice(keyspace.getIncarnation(), slice), own(state, slice), nodes)));
     }
     return new EqualSources(replicas, timeout).find(queries);
   }

@@ -37,14 +37,13 @@ public final class SliceTransfers {
   public void run() {
     ClusterState state = view.get();
     if (state.slicesChanged() > 0 && busy.compareAndSet(false, true)) {
-      blocking.execute(
-          () -> {
-            transfer(state);
-            busy.set(false);
-            if (view.get().slicesChanged() != state.slicesChanged()) {
-              run(); // More slices have moved in the meantime.
-            }
-          });
+      blocking.execute(() -> {
+        transfer(state);
+        busy.set(false);
+        if (view.get().slicesChanged() != state.slicesChanged()) {
+          run(); // More slices have moved in the meantime.
+        }
+      });
     }
   }
 

@@ -82,10 +82,8 @@ public final class MigrationRecovery {
       Recovery losses = recovered.getRecoveries(recovered.getRecoveriesCount() - 1);
       cluster
           .shards()
-          .forEach(
-              shard ->
-                  shards.conform(
-                      cluster, shard, losses.getLostStrongSlicesList(), /* migration= */ 0));
+          .forEach(shard ->
+              shards.conform(cluster, shard, losses.getLostStrongSlicesList(), /* migration= */ 0));
     }
   }
 }

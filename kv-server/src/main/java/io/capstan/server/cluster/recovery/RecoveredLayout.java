@@ -67,12 +67,10 @@ public final class RecoveredLayout {
     Arrays.fill(holders, LOST);
     replicas.entrySet().stream()
         .sorted(Map.Entry.comparingByValue(OLDEST_FIRST))
-        .forEachOrdered(
-            replica -> {
-              SliceRange complete = Ownership.completeSlices(replica.getValue());
-              Arrays.fill(
-                  holders, complete.getFirst(), SliceRanges.end(complete), replica.getKey());
-            });
+        .forEachOrdered(replica -> {
+          SliceRange complete = Ownership.completeSlices(replica.getValue());
+          Arrays.fill(holders, complete.getFirst(), SliceRanges.end(complete), replica.getKey());
+        });
     return holders;
   }
 

@@ -57,11 +57,10 @@ public final class EarlierClientDetector {
       GetClusterRequest request, Supplier<CompletionStage<ClusterState>> latest) {
     return latest
         .get()
-        .thenCompose(
-            state ->
-                isFirstSighting(request, state)
-                    ? store(clock.instant()).thenCompose(stored -> latest.get())
-                    : CompletableFuture.completedFuture(state));
+        .thenCompose(state ->
+            isFirstSighting(request, state)
+                ? store(clock.instant()).thenCompose(stored -> latest.get())
+                : CompletableFuture.completedFuture(state));
   }
 
   private static boolean isFirstSighting(GetClusterRequest request, ClusterState state) {

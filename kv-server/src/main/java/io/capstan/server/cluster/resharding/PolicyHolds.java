@@ -28,11 +28,10 @@ final class PolicyHolds {
     }
     return ofPolicy(state.metadata().getShardPolicy())
         .or(() -> KeyspaceHolds.migrationHold(state.metadata()))
-        .or(
-            () ->
-                state.migrations().isEmpty() && state.movesLeft() == 0
-                    ? Optional.empty()
-                    : Optional.of("waiting for migrations and replica moves to finish"));
+        .or(() ->
+            state.migrations().isEmpty() && state.movesLeft() == 0
+                ? Optional.empty()
+                : Optional.of("waiting for migrations and replica moves to finish"));
   }
 
   static Optional<String> ofPolicy(ShardPolicyState policy) {
@@ -67,12 +66,11 @@ final class PolicyHolds {
     return nodes.stream()
         .filter(node -> !node.getReady() || node.getWritesRefusedForDisk())
         .findFirst()
-        .map(
-            node ->
-                "waiting for node %s: %s"
-                    .formatted(
-                        node.getNodeId(),
-                        node.getReady() ? "its disk is full" : node.getNotReadyBecause()));
+        .map(node ->
+            "waiting for node %s: %s"
+                .formatted(
+                    node.getNodeId(),
+                    node.getReady() ? "its disk is full" : node.getNotReadyBecause()));
   }
 
   /** Returns a message if a node lacks the space for the rows that a plan sends to it. */

@@ -94,12 +94,10 @@ public final class ShardChanges {
         .thenComposeAsync(
             state -> start(request, review.apply(ShardPlanner.plan(state, request)), reachable),
             workers)
-        .exceptionallyCompose(
-            failure ->
-                number < ATTEMPTS_MAX
-                        && CapstanException.from(failure).failure() == Failure.EPOCH_STALE
-                    ? attempt(request, review, reachable, number + 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            number < ATTEMPTS_MAX && CapstanException.from(failure).failure() == Failure.EPOCH_STALE
+                ? attempt(request, review, reachable, number + 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<ChangeShardsResponse> start(
@@ -111,13 +109,12 @@ public final class ShardChanges {
     // The moves go first: a repeated request continues them, whereas queued migrations refuse it.
     return propose(plan.moveCommand(), plan.state().metadata())
         .thenCompose(moving -> propose(plan.migrateCommand(moving.getEpoch()), moving))
-        .thenApply(
-            queued ->
-                plan.response().toBuilder()
-                    .clearMigrations()
-                    .addAllMigrations(queued.getMigrationsList())
-                    .setEpoch(queued.getEpoch())
-                    .build());
+        .thenApply(queued ->
+            plan.response().toBuilder()
+                .clearMigrations()
+                .addAllMigrations(queued.getMigrationsList())
+                .setEpoch(queued.getEpoch())
+                .build());
   }
 
   private CompletionStage<ClusterMetadata> propose(
@@ -136,9 +133,8 @@ public final class ShardChanges {
     var change = ShardChange.newBuilder().setPolicy(request.getPolicy());
     return metadata
         .propose(MetadataCommand.newBuilder().setChangeShards(change).build())
-        .thenApply(
-            done ->
-                ChangeShardsResponse.newBuilder().setEpoch(done.getMetadata().getEpoch()).build());
+        .thenApply(done ->
+            ChangeShardsResponse.newBuilder().setEpoch(done.getMetadata().getEpoch()).build());
   }
 
   /** Cancels the unfinished migrations, and responds with them and the shards that serve now. */

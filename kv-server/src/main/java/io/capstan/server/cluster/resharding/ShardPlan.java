@@ -67,15 +67,14 @@ record ShardPlan(
   /** Returns the shards once all migrations and replica moves have finished. */
   List<Shard> shards() {
     return outcome.getShardsList().stream()
-        .map(
-            shard ->
-                shard.toBuilder()
-                    .clearNextReplicas()
-                    .clearPlannedReplicas()
-                    .clearReplicas()
-                    .addAllReplicas(
-                        moved.getOrDefault(shard.getId(), Topology.destination(shard).nodes()))
-                    .build())
+        .map(shard ->
+            shard.toBuilder()
+                .clearNextReplicas()
+                .clearPlannedReplicas()
+                .clearReplicas()
+                .addAllReplicas(
+                    moved.getOrDefault(shard.getId(), Topology.destination(shard).nodes()))
+                .build())
         .toList();
   }
 
@@ -91,13 +90,11 @@ record ShardPlan(
           movable * each.getSlices().getCount() / state.shard(each.getSource()).getSlices();
       replicasNowOrLater(each.getTarget()).forEach(node -> received.merge(node, bytes, Long::sum));
     }
-    moved.forEach(
-        (id, replicas) -> {
-          for (String node : without(replicas, state.shard(id).getReplicasList())) {
-            received.merge(
-                node, ShardUsages.replicaBytes(usages.getOrDefault(id, none)), Long::sum);
-          }
-        });
+    moved.forEach((id, replicas) -> {
+      for (String node : without(replicas, state.shard(id).getReplicasList())) {
+        received.merge(node, ShardUsages.replicaBytes(usages.getOrDefault(id, none)), Long::sum);
+      }
+    });
     return received;
   }
 
@@ -113,18 +110,17 @@ record ShardPlan(
         ChangeShardsResponse.newBuilder()
             .addAllMigrations(change.getMigrationsList())
             .addAllShards(shards());
-    moved.forEach(
-        (id, replicas) -> {
-          List<String> removed = without(state.shard(id).getReplicasList(), replicas);
-          List<String> added = without(replicas, state.shard(id).getReplicasList());
-          for (int i = 0; i < Math.max(removed.size(), added.size()); i++) {
-            response
-                .addMovesBuilder()
-                .setShard(id)
-                .setFrom(i < removed.size() ? removed.get(i) : "")
-                .setTo(i < added.size() ? added.get(i) : "");
-          }
-        });
+    moved.forEach((id, replicas) -> {
+      List<String> removed = without(state.shard(id).getReplicasList(), replicas);
+      List<String> added = without(replicas, state.shard(id).getReplicasList());
+      for (int i = 0; i < Math.max(removed.size(), added.size()); i++) {
+        response
+            .addMovesBuilder()
+            .setShard(id)
+            .setFrom(i < removed.size() ? removed.get(i) : "")
+            .setTo(i < added.size() ? added.get(i) : "");
+      }
+    });
     return response.build();
   }
 
@@ -134,11 +130,8 @@ record ShardPlan(
       return Optional.empty();
     }
     PlanReplicas.Builder plan = PlanReplicas.newBuilder().setEpoch(state.epoch());
-    moved.forEach(
-        (id, replicas) ->
-            plan.addGroupsBuilder()
-                .setLineage(state.shard(id).getLineage())
-                .addAllReplicas(replicas));
+    moved.forEach((id, replicas) ->
+        plan.addGroupsBuilder().setLineage(state.shard(id).getLineage()).addAllReplicas(replicas));
     // The command would cancel the planned move of any EVENTUAL slice that it omits.
     for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
       List<String> planned = state.metadata().getSlices(slice).getPlannedReplicasList();

@@ -143,12 +143,11 @@ public final class ShardPolicyTask {
     return statusOfNode
         .apply(node)
         .toCompletableFuture()
-        .exceptionally(
-            failure ->
-                GetNodeStatusResponse.newBuilder()
-                    .setNodeId(node)
-                    .setNotReadyBecause("it does not respond")
-                    .build());
+        .exceptionally(failure ->
+            GetNodeStatusResponse.newBuilder()
+                .setNodeId(node)
+                .setNotReadyBecause("it does not respond")
+                .build());
   }
 
   /** Adds a sample, updates the status, and returns the change to start now, if any. */
@@ -161,10 +160,9 @@ public final class ShardPolicyTask {
     Optional<Due> due = nextChange(state);
     Optional<String> hold =
         PolicyHolds.ofNodes(nodes)
-            .or(
-                () ->
-                    due.map(next -> ShardPlanner.plan(state, next.decision().request()))
-                        .flatMap(plan -> PolicyHolds.ofDisks(plan, nodes)));
+            .or(() ->
+                due.map(next -> ShardPlanner.plan(state, next.decision().request()))
+                    .flatMap(plan -> PolicyHolds.ofDisks(plan, nodes)));
     if (hold.isPresent()) {
       restartWindow(hold.get());
       return Optional.empty();

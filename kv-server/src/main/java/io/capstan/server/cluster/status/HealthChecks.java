@@ -101,11 +101,10 @@ public final class HealthChecks {
     boolean missing =
         state.node(id).filter(Node::getRejoined).isPresent()
             && state.groups().stream()
-                .anyMatch(
-                    group ->
-                        group.getPlannedReplicasList().contains(id)
-                            && !group.getReplicasList().contains(id)
-                            && group.getReplicasCount() < group.getPlannedReplicasCount());
+                .anyMatch(group ->
+                    group.getPlannedReplicasList().contains(id)
+                        && !group.getReplicasList().contains(id)
+                        && group.getReplicasCount() < group.getPlannedReplicasCount());
     return missing
         ? Optional.of("the node has rejoined, and does not have all its replicas back yet")
         : Optional.empty();

@@ -76,12 +76,11 @@ public final class IndexBuildGauge {
     int incarnation = keyspace.getIncarnation();
     return state.layout().parts(keyspace).stream()
         .map(Part::shard)
-        .flatMap(
-            shard ->
-                heads.apply(shard.getId()).stream()
-                    .map(local -> cursors(keyspace, local.get(incarnation)))
-                    .filter(cursors -> !cursors.isEmpty())
-                    .map(cursors -> new Position(incarnation, shard.getId(), cursors)))
+        .flatMap(shard ->
+            heads.apply(shard.getId()).stream()
+                .map(local -> cursors(keyspace, local.get(incarnation)))
+                .filter(cursors -> !cursors.isEmpty())
+                .map(cursors -> new Position(incarnation, shard.getId(), cursors)))
         .toList();
   }
 

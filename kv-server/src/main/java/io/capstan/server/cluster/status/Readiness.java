@@ -60,11 +60,10 @@ public final class Readiness {
   /** Schedules a check. Events that arrive before it runs share it. */
   public void recheck() {
     if (queued.compareAndSet(false, true)) {
-      serial.execute(
-          () -> {
-            queued.set(false);
-            check.run();
-          });
+      serial.execute(() -> {
+        queued.set(false);
+        check.run();
+      });
     }
   }
 

@@ -84,14 +84,13 @@ public final class ReplicaReport {
     Map<Integer, Long> copied = restore.progress();
     shards
         .statuses()
-        .forEach(
-            (shard, group) ->
-                status.addShards(
-                    toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
-                        .mergeFrom(voters(group, withVoters))
-                        .setRowBytes(usage.diskBytes(shard))
-                        .setUsage(usage.of(shard))
-                        .setTimeAheadMillis(shards.timeAheadMillis(shard))));
+        .forEach((shard, group) ->
+            status.addShards(
+                toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
+                    .mergeFrom(voters(group, withVoters))
+                    .setRowBytes(usage.diskBytes(shard))
+                    .setUsage(usage.of(shard))
+                    .setTimeAheadMillis(shards.timeAheadMillis(shard))));
     status
         .getShardsBuilderList()
         .forEach(shard -> migrations.progress(shard.getShard()).ifPresent(shard::setMigration));
@@ -103,12 +102,11 @@ public final class ReplicaReport {
     if (wanted && group.leader()) {
       host.group(group.lineage())
           .map(RaftGroup::voters)
-          .ifPresent(
-              voters ->
-                  status
-                      .addAllVoters(voters.current())
-                      .addAllPreviousVoters(voters.previous())
-                      .addAllSilentVoters(voters.unresponsive()));
+          .ifPresent(voters ->
+              status
+                  .addAllVoters(voters.current())
+                  .addAllPreviousVoters(voters.previous())
+                  .addAllSilentVoters(voters.unresponsive()));
     }
     return status.build();
   }

@@ -40,9 +40,8 @@ record Prepayment(
   /** Takes back the charges for deferred operations. Must be called at most once. */
   void refund(List<ByteString> keys, long nowNanos) {
     requests(keys)
-        .forEach(
-            (limit, requests) ->
-                limit.refund(requests, paidOffNanos.getOrDefault(limit, nowNanos), nowNanos));
+        .forEach((limit, requests) ->
+            limit.refund(requests, paidOffNanos.getOrDefault(limit, nowNanos), nowNanos));
   }
 
   private Map<RateLimit, Integer> requests(List<ByteString> keys) {

@@ -88,11 +88,10 @@ final class SlowSample {
    */
   synchronized List<SlowRequest> list(IntPredicate exists) {
     return entries.stream()
-        .map(
-            entry ->
-                exists.test(entry.incarnation())
-                    ? entry.request()
-                    : entry.request().toBuilder().clearKey().build())
+        .map(entry ->
+            exists.test(entry.incarnation())
+                ? entry.request()
+                : entry.request().toBuilder().clearKey().build())
         .toList();
   }
 }

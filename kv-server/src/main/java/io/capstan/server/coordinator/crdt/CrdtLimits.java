@@ -90,10 +90,9 @@ final class CrdtLimits {
     }
     return update.getEntriesList().stream()
         .map(CrdtEntry::getId)
-        .anyMatch(
-            id ->
-                !Entries.isRemoved(stored, id)
-                    && stored.getEntriesList().stream().noneMatch(entry -> entry.getId() == id));
+        .anyMatch(id ->
+            !Entries.isRemoved(stored, id)
+                && stored.getEntriesList().stream().noneMatch(entry -> entry.getId() == id));
   }
 
   private static boolean addsWriter(CrdtState before, CrdtState after) {

@@ -79,51 +79,49 @@ final class CrdtReads {
             : crdt.prefix();
     return snapshots
         .read(context, crdt, prefix, needed, rules)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    level == Level.LEVEL_SESSION
-                        ? withAdvice(context, failure, needed, unsettled)
-                        : failure))
-        .thenApply(
-            snapshot -> {
-              List<Part> parts = live(snapshot, read);
-              CrdtValue value =
-                  crdt.isCounter()
-                      ? count(crdt, snapshot, parts, read, startMillis)
-                      : entries(snapshot, parts);
-              boolean settled = snapshot.settled() && snapshot.isWhole();
-              // Only a majority read that failed to write back adds a floor, which costs
-              // availability.
-              boolean addsFloor = level == Level.LEVEL_SESSION && !snapshot.settled();
-              Optional<Stamp> reported =
-                  addsFloor
-                      ? floor(snapshot)
-                      : floor.exact().filter(given -> settled && CrdtTokens.canSettle(context));
-              // The stamps of a counter's state are not those of writes.
-              Optional<Stamp> latest =
-                  parts.stream()
-                      .filter(part -> !crdt.isCounter())
-                      .findFirst()
-                      .map(part -> LastWriteWins.stamp(part.row()));
-              // A floor that is removed stands for an update that the mark must cover from now on.
-              Optional<Stamp> updated =
-                  Stream.concat(floor(snapshot).stream(), reported.stream())
-                      .max(Comparator.naturalOrder());
-              OutcomeHeader.Builder header =
-                  CrdtTokens.header(
-                      context,
-                      key.key(),
-                      CrdtTokens.progress(context, rules, latest, updated, settled),
-                      reported,
-                      !addsFloor);
-              if (context.header().getWantReceipt()) {
-                header.setReceipt(receipt(context, level, key, snapshot, needed.size()));
-              }
-              return new OperationResponse(
-                  header.build(),
-                  Outcome.newBuilder().setGet(GetResult.newBuilder().setCrdt(value)).build());
-            });
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                level == Level.LEVEL_SESSION
+                    ? withAdvice(context, failure, needed, unsettled)
+                    : failure))
+        .thenApply(snapshot -> {
+          List<Part> parts = live(snapshot, read);
+          CrdtValue value =
+              crdt.isCounter()
+                  ? count(crdt, snapshot, parts, read, startMillis)
+                  : entries(snapshot, parts);
+          boolean settled = snapshot.settled() && snapshot.isWhole();
+          // Only a majority read that failed to write back adds a floor, which costs
+          // availability.
+          boolean addsFloor = level == Level.LEVEL_SESSION && !snapshot.settled();
+          Optional<Stamp> reported =
+              addsFloor
+                  ? floor(snapshot)
+                  : floor.exact().filter(given -> settled && CrdtTokens.canSettle(context));
+          // The stamps of a counter's state are not those of writes.
+          Optional<Stamp> latest =
+              parts.stream()
+                  .filter(part -> !crdt.isCounter())
+                  .findFirst()
+                  .map(part -> LastWriteWins.stamp(part.row()));
+          // A floor that is removed stands for an update that the mark must cover from now on.
+          Optional<Stamp> updated =
+              Stream.concat(floor(snapshot).stream(), reported.stream())
+                  .max(Comparator.naturalOrder());
+          OutcomeHeader.Builder header =
+              CrdtTokens.header(
+                  context,
+                  key.key(),
+                  CrdtTokens.progress(context, rules, latest, updated, settled),
+                  reported,
+                  !addsFloor);
+          if (context.header().getWantReceipt()) {
+            header.setReceipt(receipt(context, level, key, snapshot, needed.size()));
+          }
+          return new OperationResponse(
+              header.build(),
+              Outcome.newBuilder().setGet(GetResult.newBuilder().setCrdt(value)).build());
+        });
   }
 
   /** Returns a floor that is no older than anything in the snapshot, if that has anything. */

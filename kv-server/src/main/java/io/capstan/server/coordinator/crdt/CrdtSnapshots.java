@@ -122,15 +122,14 @@ final class CrdtSnapshots {
     return parts
         // A fold updates the state before it deletes parts, so the state must be read after them.
         .thenCompose(done -> found.isEmpty ? early : states.read(read, context, NOW))
-        .thenApply(
-            state ->
-                new Snapshot(
-                    state.view(),
-                    found.parts,
-                    found.isWhole,
-                    state.answered(),
-                    state.settled() && found.settled,
-                    Math.max(found.updatedMillis, state.view().state().getUpdatedMillis())));
+        .thenApply(state ->
+            new Snapshot(
+                state.view(),
+                found.parts,
+                found.isWhole,
+                state.answered(),
+                state.settled() && found.settled,
+                Math.max(found.updatedMillis, state.view().state().getUpdatedMillis())));
   }
 
   /** Reads the state from {@code needed} replicas, with read repair but without waiting for it. */
@@ -181,11 +180,10 @@ final class CrdtSnapshots {
             read.rules().settled().get(0),
             SessionFloor.NONE,
             context.request().deadlineNanos())
-        .thenCompose(
-            result ->
-                read.guarantee() == Guarantee.SETTLED
-                    ? settleIfNeeded(context, key, result, read.rules())
-                    : CompletableFuture.completedFuture(result))
+        .thenCompose(result ->
+            read.guarantee() == Guarantee.SETTLED
+                ? settleIfNeeded(context, key, result, read.rules())
+                : CompletableFuture.completedFuture(result))
         .thenApplyAsync(
             result ->
                 new State(
@@ -228,19 +226,18 @@ final class CrdtSnapshots {
                   page.next() == null || crdt.isCounter() || found.bytes < Limits.ANSWER_BYTES_MAX;
               ByteString next = found.isWhole ? page.next() : null;
               return settle(context, page, pages, rules)
-                  .thenCompose(
-                      settled -> {
-                        found.settled &= settled;
-                        return next == null
-                            ? CompletableFuture.completedFuture(null)
-                            : parts(
-                                context,
-                                crdt,
-                                PartPages.request(
-                                    request.keyspaceIncarnation(), slice, request.prefix(), next),
-                                rules,
-                                found);
-                      });
+                  .thenCompose(settled -> {
+                    found.settled &= settled;
+                    return next == null
+                        ? CompletableFuture.completedFuture(null)
+                        : parts(
+                            context,
+                            crdt,
+                            PartPages.request(
+                                request.keyspaceIncarnation(), slice, request.prefix(), next),
+                            rules,
+                            found);
+                  });
             },
             workers.of(context.incarnation()));
   }
@@ -249,11 +246,9 @@ final class CrdtSnapshots {
   private CompletionStage<Boolean> settle(
       EventualContext context, RowPage page, Map<String, RowPage> responses, Rules rules) {
     Map<RowPage.Entry, Set<String>> holders = new HashMap<>();
-    responses.forEach(
-        (node, each) ->
-            each.rows()
-                .forEach(
-                    entry -> holders.computeIfAbsent(entry, unused -> new HashSet<>()).add(node)));
+    responses.forEach((node, each) ->
+        each.rows()
+            .forEach(entry -> holders.computeIfAbsent(entry, unused -> new HashSet<>()).add(node)));
     CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
     for (RowPage.Entry entry : page.rows()) {
       Set<String> nodes = holders.getOrDefault(entry, Set.of());

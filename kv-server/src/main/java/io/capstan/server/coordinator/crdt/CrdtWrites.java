@@ -83,32 +83,30 @@ final class CrdtWrites {
     }
     return states
         .peek(context, crdt, nodes)
-        .thenCompose(
-            baseline -> {
-              if (context.keyspace().getOverLimit()
-                  && context.request().operation().hasPut()
-                  && CrdtLimits.addsData(baseline.state(), update)) {
-                throw SizeLimits.refusal(context.keyspace());
-              }
-              return limits.admit(
-                  key, crdt.kind(), baseline, update, () -> merge(context, key, update));
-            });
+        .thenCompose(baseline -> {
+          if (context.keyspace().getOverLimit()
+              && context.request().operation().hasPut()
+              && CrdtLimits.addsData(baseline.state(), update)) {
+            throw SizeLimits.refusal(context.keyspace());
+          }
+          return limits.admit(
+              key, crdt.kind(), baseline, update, () -> merge(context, key, update));
+        });
   }
 
   /** Sends an update to the replicas, regardless of limits. */
   CompletionStage<CompletedWrite> merge(EventualContext context, ReplicaKey key, CrdtState update) {
     return writes
         .store(context, key, CrdtRows.encode(update))
-        .thenApply(
-            written -> {
-              isOwnStateStale = written.done().hinted().contains(context.self());
-              if (written.done().superseded()) {
-                throw CapstanException.of(
-                    Failure.OUTCOME_UNKNOWN,
-                    "a replica rejected the update as older than its GC horizon");
-              }
-              return written;
-            });
+        .thenApply(written -> {
+          isOwnStateStale = written.done().hinted().contains(context.self());
+          if (written.done().superseded()) {
+            throw CapstanException.of(
+                Failure.OUTCOME_UNKNOWN,
+                "a replica rejected the update as older than its GC horizon");
+          }
+          return written;
+        });
   }
 
   /** Returns the response to an update, given the key of the CRDT's state row. */

@@ -44,10 +44,9 @@ final class LegacyPartScans implements EventualScans.CrdtPages {
                             request,
                             RowPage.merge(
                                 pages.values(), request.order(), request.rows(), request.bytes()))
-                        .thenApply(
-                            page ->
-                                pages.keySet().stream()
-                                    .collect(Collectors.toMap(node -> node, node -> page))),
+                        .thenApply(page ->
+                            pages.keySet().stream()
+                                .collect(Collectors.toMap(node -> node, node -> page))),
                 workers.of(context.incarnation()));
   }
 

@@ -86,9 +86,8 @@ final class LegacyPartWrites {
         ? putShare(context, crdt, key, amount, stamp)
         : requests
             .add(context, part, amount, stamp)
-            .thenApply(
-                written ->
-                    CrdtWrites.response(context, context.key(crdt.row()), stamp, written, false));
+            .thenApply(written ->
+                CrdtWrites.response(context, context.key(crdt.row()), stamp, written, false));
   }
 
   /**
@@ -102,9 +101,8 @@ final class LegacyPartWrites {
         .thenCombine(
             // The lookup must not fail the write.
             view(context, crdt)
-                .handle(
-                    (view, failure) ->
-                        failure == null && Entries.isRemoved(view.state(), part.id())),
+                .handle((view, failure) ->
+                    failure == null && Entries.isRemoved(view.state(), part.id())),
             (response, isRemoved) -> isRemoved ? asSuperseded(response) : response);
   }
 
@@ -122,12 +120,10 @@ final class LegacyPartWrites {
       EventualContext context, CrdtKey crdt, ReplicaKey share, BigInteger amount, Stamp stamp) {
     return view(context, crdt)
         .thenApply(view -> Row.of(stamp, Part.payload(view.storedShare(amount))))
-        .thenCompose(
-            computed ->
-                rows.row(context, share.key(), needed(context, crdt))
-                    .thenApply(
-                        stored ->
-                            stored.filter(row -> row.version().equals(stamp)).orElse(computed)))
+        .thenCompose(computed ->
+            rows.row(context, share.key(), needed(context, crdt))
+                .thenApply(
+                    stored -> stored.filter(row -> row.version().equals(stamp)).orElse(computed)))
         .thenCompose(row -> writes.write(context, share, row));
   }
 
@@ -160,14 +156,12 @@ final class LegacyPartWrites {
     Stamp stamp = writes.stamp(context, share);
     QuorumRule needed = needed(context, crdt);
     return rows.read(context, crdt, crdt.prefix(), needed, RequestQuorum.ofWrite(context))
-        .thenCompose(
-            found ->
-                rows.row(context, share.key(), needed)
-                    .thenCompose(
-                        stored ->
-                            found.view().state().hasCounter() && compare(stored, stamp) < 0
-                                ? subtractAll(context, crdt, found, stamp)
-                                : writes.write(context)));
+        .thenCompose(found ->
+            rows.row(context, share.key(), needed)
+                .thenCompose(stored ->
+                    found.view().state().hasCounter() && compare(stored, stamp) < 0
+                        ? subtractAll(context, crdt, found, stamp)
+                        : writes.write(context)));
   }
 
   /** Subtracts what a read of a counter found, and then writes the request's tombstone. */
@@ -175,20 +169,18 @@ final class LegacyPartWrites {
       EventualContext context, CrdtKey crdt, CrdtSnapshots.Snapshot found, Stamp stamp) {
     CounterState observed = found.view().observed(found.stored(), stamp.time().millis());
     return merge(context, crdt, Counters.deletion(observed), stamp, true)
-        .thenCompose(
-            merged ->
-                CompletableFuture.completedFuture(context)
-                    .thenCompose(writes::write)
-                    .handle(
-                        (written, failure) -> {
-                          if (failure != null) {
-                            throw CapstanException.of(
-                                Failure.OUTCOME_UNKNOWN,
-                                "the counter was deleted, but its tombstone was not acknowledged: "
-                                    + CapstanException.from(failure).error().getMessage());
-                          }
-                          return merged;
-                        }));
+        .thenCompose(merged ->
+            CompletableFuture.completedFuture(context)
+                .thenCompose(writes::write)
+                .handle((written, failure) -> {
+                  if (failure != null) {
+                    throw CapstanException.of(
+                        Failure.OUTCOME_UNKNOWN,
+                        "the counter was deleted, but its tombstone was not acknowledged: "
+                            + CapstanException.from(failure).error().getMessage());
+                  }
+                  return merged;
+                }));
   }
 
   /** Compares the stamp of a stored row with another. A missing row is earlier. */
@@ -205,17 +197,16 @@ final class LegacyPartWrites {
       EventualContext context, CrdtKey crdt, PartKey key) {
     Stamp stamp = writes.stamp(context, context.key(key.row()));
     return rows.row(context, key.row(), needed(context, crdt))
-        .thenCompose(
-            stored -> {
-              if (stored.filter(LegacyPartWrites::isNeverFolded).isPresent()) {
-                return writes.write(context);
-              }
-              Optional<Row> live = stored.filter(row -> !row.isDeleted());
-              return compare(live, stamp) > 0
-                  ? CompletableFuture.completedFuture(supersededDelete(context, crdt, stamp))
-                  : subtract(
-                      context, crdt, live.map(row -> new Part(key, row)).stream().toList(), stamp);
-            });
+        .thenCompose(stored -> {
+          if (stored.filter(LegacyPartWrites::isNeverFolded).isPresent()) {
+            return writes.write(context);
+          }
+          Optional<Row> live = stored.filter(row -> !row.isDeleted());
+          return compare(live, stamp) > 0
+              ? CompletableFuture.completedFuture(supersededDelete(context, crdt, stamp))
+              : subtract(
+                  context, crdt, live.map(row -> new Part(key, row)).stream().toList(), stamp);
+        });
   }
 
   private static boolean isNeverFolded(Row row) {
@@ -241,16 +232,13 @@ final class LegacyPartWrites {
     PartKey request = Part.request(marker.key(), marker.name());
     Stamp stamp = writes.stamp(context, context.key(marker.row()));
     return rows.row(context, request.row(), needed(context, counter))
-        .thenCompose(
-            stored -> {
-              List<Part> found =
-                  stored.map(row -> new Part(request, row)).filter(Part::isRequest).stream()
-                      .toList();
-              return found.isEmpty()
-                  ? writes.write(context)
-                  : subtract(context, counter, found, stamp)
-                      .thenCompose(done -> writes.write(context));
-            });
+        .thenCompose(stored -> {
+          List<Part> found =
+              stored.map(row -> new Part(request, row)).filter(Part::isRequest).stream().toList();
+          return found.isEmpty()
+              ? writes.write(context)
+              : subtract(context, counter, found, stamp).thenCompose(done -> writes.write(context));
+        });
   }
 
   private CompletionStage<OperationResponse> subtract(

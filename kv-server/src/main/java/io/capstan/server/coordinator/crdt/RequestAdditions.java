@@ -58,11 +58,10 @@ final class RequestAdditions {
       return writes.store(context, key, row);
     }
     return rows.row(context, request.row(), EventualWrites.needed(context, key.slice()))
-        .thenCompose(
-            first ->
-                first.isPresent()
-                    ? writes.store(context, key, row)
-                    : CompletableFuture.failedFuture(SizeLimits.refusal(context.keyspace())));
+        .thenCompose(first ->
+            first.isPresent()
+                ? writes.store(context, key, row)
+                : CompletableFuture.failedFuture(SizeLimits.refusal(context.keyspace())));
   }
 
   /** Stores the difference from the folded amount, unless there is none and never was. */

@@ -111,11 +111,10 @@ final class SharedReads<K, V> {
         }
         scheduled = true;
       }
-      workers.execute(
-          () -> {
-            Futures.reportFailure(
-                resources.budget().admit(keyspace, 0, nowNanos + ADMISSION_NANOS, this::start));
-          });
+      workers.execute(() -> {
+        Futures.reportFailure(
+            resources.budget().admit(keyspace, 0, nowNanos + ADMISSION_NANOS, this::start));
+      });
     }
 
     private CompletionStage<Void> start(LongPredicate memory) {

@@ -103,11 +103,10 @@ public final class SiblingsOperations {
    */
   private static PartKey part(EventualContext context, ByteString key) {
     return PartKey.parse(key)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT,
-                    "keyspace '%s' stores siblings and does not accept plain requests: use the Java client, kv, or the HTTP routes for counters, sets and maps (docs/guide/data-types.md)"
-                        .formatted(context.keyspace().getName())));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INVALID_ARGUMENT,
+                "keyspace '%s' stores siblings and does not accept plain requests: use the Java client, kv, or the HTTP routes for counters, sets and maps (docs/guide/data-types.md)"
+                    .formatted(context.keyspace().getName())));
   }
 }

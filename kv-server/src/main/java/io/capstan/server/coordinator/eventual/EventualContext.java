@@ -128,10 +128,8 @@ public record EventualContext(
     if (!region.isEmpty()) {
       // The distances are copied, because they must not change during the sort.
       Map<String, Long> distances = new HashMap<>();
-      ordered.forEach(
-          node ->
-              distances.put(
-                  node, state.regionOf(node).equals(region) ? -1 : roundTrips.nanos(node)));
+      ordered.forEach(node ->
+          distances.put(node, state.regionOf(node).equals(region) ? -1 : roundTrips.nanos(node)));
       ordered.sort(Comparator.comparingLong(node -> distances.getOrDefault(node, 0L)));
     }
     return ordered;

@@ -99,14 +99,13 @@ public final class EventualReads {
     ByteString key = context.request().operation().getGet().getKey();
     OptionalLong compared = level == Level.LEVEL_STRONG ? OptionalLong.empty() : checks.begin();
     return read(context, level, context.session(), key)
-        .thenApply(
-            seen -> {
-              compared.ifPresent(
-                  atMillis -> checks.compare(seen.shownAt(context, atMillis), seen.bytes()));
-              GetResult result = result(seen, skew.expiryCheck());
-              return response(
-                  context, level, List.of(seen), Outcome.newBuilder().setGet(result).build());
-            });
+        .thenApply(seen -> {
+          compared.ifPresent(
+              atMillis -> checks.compare(seen.shownAt(context, atMillis), seen.bytes()));
+          GetResult result = result(seen, skew.expiryCheck());
+          return response(
+              context, level, List.of(seen), Outcome.newBuilder().setGet(result).build());
+        });
   }
 
   /** Reads several keys independently. The result is not a consistent snapshot. */
@@ -120,14 +119,12 @@ public final class EventualReads {
             new ArrayList<>(),
             key -> read(context, level, session, key),
             workers.of(context.incarnation()))
-        .thenApply(
-            rows -> {
-              var results = BatchGetResult.newBuilder();
-              ClockSkew.Judge expiry = skew.expiryCheck();
-              rows.forEach(row -> results.addResults(result(row, expiry)));
-              return response(
-                  context, level, rows, Outcome.newBuilder().setBatchGet(results).build());
-            });
+        .thenApply(rows -> {
+          var results = BatchGetResult.newBuilder();
+          ClockSkew.Judge expiry = skew.expiryCheck();
+          rows.forEach(row -> results.addResults(result(row, expiry)));
+          return response(context, level, rows, Outcome.newBuilder().setBatchGet(results).build());
+        });
   }
 
   /**
@@ -171,11 +168,10 @@ public final class EventualReads {
         .read(
             key, needed, rules.settled(needed.replicas()), floor, context.request().deadlineNanos())
         .thenCompose(result -> settledEverywhere(context, rules, key, result))
-        .thenCompose(
-            result ->
-                level == Level.LEVEL_STRONG
-                    ? registers.confirmed(context, key, result)
-                    : CompletableFuture.completedFuture(result))
+        .thenCompose(result ->
+            level == Level.LEVEL_STRONG
+                ? registers.confirmed(context, key, result)
+                : CompletableFuture.completedFuture(result))
         .thenApply(result -> new Seen(key, level, needed.size(), rules.scope(), result));
   }
 

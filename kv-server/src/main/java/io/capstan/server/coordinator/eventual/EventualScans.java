@@ -123,13 +123,11 @@ public final class EventualScans {
     ClockSkew.Judge expiry = skew.expiryCheck();
     PageFill fill = new PageFill(request, expiry::isLive);
     return mergedPage(context, needs, request, fill)
-        .thenApply(
-            merged ->
-                new OperationResponse(
-                    header(context, level, merged, fill, needs.get(0)),
-                    Scans.outcome(
-                        result(merged, request.order(), scan.getKeysOnly(), expiry),
-                        request.order())));
+        .thenApply(merged ->
+            new OperationResponse(
+                header(context, level, merged, fill, needs.get(0)),
+                Scans.outcome(
+                    result(merged, request.order(), scan.getKeysOnly(), expiry), request.order())));
   }
 
   /** Returns the newest row of each key in the page, including tombstones and expired rows. */
@@ -275,9 +273,8 @@ public final class EventualScans {
     RequestQuorum rules = RequestQuorum.ofRead(context, Level.LEVEL_SESSION, context.session());
     ByteString settled = context.seenSettled(rules.scope(), latest);
     return fill.latestUnsettled((key, nodes) -> context.isSettled(rules, key, nodes))
-        .map(
-            stamp ->
-                ByteString.copyFrom(context.state().session(settled).withTime(stamp).toBytes()))
+        .map(stamp ->
+            ByteString.copyFrom(context.state().session(settled).withTime(stamp).toBytes()))
         .orElse(settled);
   }
 }

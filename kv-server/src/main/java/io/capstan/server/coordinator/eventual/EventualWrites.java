@@ -58,17 +58,16 @@ public final class EventualWrites {
       EventualContext context, ReplicaKey key, Row row) {
     Stamp stamp = LastWriteWins.stamp(row);
     return store(context, key, row)
-        .thenApply(
-            written -> {
-              var header = OutcomeHeader.newBuilder();
-              SessionToken seen = context.seen(key.key(), stamp);
-              context.setSessionTokens(
-                  header,
-                  RequestQuorum.ofWrite(context).scope(),
-                  seen,
-                  written.settled() ? context.state().newSession() : seen);
-              return response(context, header, stamp, written);
-            });
+        .thenApply(written -> {
+          var header = OutcomeHeader.newBuilder();
+          SessionToken seen = context.seen(key.key(), stamp);
+          context.setSessionTokens(
+              header,
+              RequestQuorum.ofWrite(context).scope(),
+              seen,
+              written.settled() ? context.state().newSession() : seen);
+          return response(context, header, stamp, written);
+        });
   }
 
   /** Returns the stamp of the request's write, or throws if the write must be rejected. */
@@ -94,13 +93,12 @@ public final class EventualWrites {
     return (sets.size() == 1
             ? first
             : both(first, replicas.write(key, row, quorums.get(1), deadlineNanos)))
-        .thenApply(
-            done -> {
-              boolean settled =
-                  sets.stream()
-                      .allMatch(nodes -> rules.settled(nodes).isMetBy(done.stored()::contains));
-              return new CompletedWrite(key.slice(), needed, done, settled);
-            });
+        .thenApply(done -> {
+          boolean settled =
+              sets.stream()
+                  .allMatch(nodes -> rules.settled(nodes).isMetBy(done.stored()::contains));
+          return new CompletedWrite(key.slice(), needed, done, settled);
+        });
   }
 
   /**
@@ -125,17 +123,15 @@ public final class EventualWrites {
       CompletionStage<WriteResult> one, CompletionStage<WriteResult> other) {
     CompletionStage<Optional<WriteResult>> stored =
         other.handle((done, failure) -> Optional.ofNullable(done));
-    return one.handle(
-            (done, failure) ->
-                stored.thenCompose(
-                    also -> {
-                      if (failure == null && also.isPresent()) {
-                        return CompletableFuture.completedFuture(done.plus(also.get()));
-                      }
-                      return failure == null || also.isPresent() || !isDefinite(failure)
-                          ? CompletableFuture.<WriteResult>failedFuture(partiallyAcknowledged())
-                          : other.thenCombine(one, WriteResult::plus); // both failed
-                    }))
+    return one.handle((done, failure) ->
+            stored.thenCompose(also -> {
+              if (failure == null && also.isPresent()) {
+                return CompletableFuture.completedFuture(done.plus(also.get()));
+              }
+              return failure == null || also.isPresent() || !isDefinite(failure)
+                  ? CompletableFuture.<WriteResult>failedFuture(partiallyAcknowledged())
+                  : other.thenCombine(one, WriteResult::plus); // both failed
+            }))
         .thenCompose(Function.identity());
   }
 

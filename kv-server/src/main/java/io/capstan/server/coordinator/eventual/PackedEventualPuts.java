@@ -119,15 +119,14 @@ public final class PackedEventualPuts {
     return quorum
         .timed(stages)
         .writeAll(rows, needed, context.request().deadlineNanos())
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                return failed(context, CapstanException.from(failure));
-              }
-              return hasMoved(context.state(), keys) || isFenced(context)
-                  ? Deferred.SENT
-                  : answer(context, rows, rules, needed, done);
-            });
+        .handle((done, failure) -> {
+          if (failure != null) {
+            return failed(context, CapstanException.from(failure));
+          }
+          return hasMoved(context.state(), keys) || isFenced(context)
+              ? Deferred.SENT
+              : answer(context, rows, rules, needed, done);
+        });
   }
 
   private boolean isFenced(EventualContext context) {

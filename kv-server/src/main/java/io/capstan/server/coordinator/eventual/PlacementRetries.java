@@ -62,43 +62,41 @@ public final class PlacementRetries {
     long refusals = placements.refusals();
     return attempt
         .by(state, keyspace)
-        .handle(
-            (response, thrown) -> {
-              CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
-              if (failure == null
-                  && ReadOnlyFence.isRaised(state, keyspace, placements.now())
-                  && OperationTraits.isWrite(request.operation())) {
-                return failed(ReadOnlyFence.overtaken(keyspace), true);
-              }
-              boolean placementChanged =
-                  isPlacementStale(state, keyspace, request.operation(), failure);
-              boolean refused = failure != null && placements.refusals() != refusals;
-              boolean mayBeWritten =
-                  written
-                      || (OperationTraits.isWrite(request.operation())
-                          && (failure == null || !failure.failure().definite()));
-              if (!placementChanged && !refused) {
-                return failure == null
-                    ? CompletableFuture.completedFuture(response)
-                    : failed(failure, written);
-              }
-              if (request.deadlineNanos() - ticker.nanos() <= 0) {
-                return failed(failure == null ? deadlinePassed() : failure, mayBeWritten);
-              }
-              return placements
-                  .after(placementChanged ? state.epoch() : placements.now().epoch())
-                  .thenComposeAsync(
-                      later ->
-                          run(
-                              later,
-                              later.eventual(keyspace.getIncarnation()),
-                              request,
-                              attempt,
-                              mayBeWritten),
-                      workers)
-                  .exceptionallyCompose(
-                      failed -> failed(CapstanException.from(failed), mayBeWritten));
-            })
+        .handle((response, thrown) -> {
+          CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
+          if (failure == null
+              && ReadOnlyFence.isRaised(state, keyspace, placements.now())
+              && OperationTraits.isWrite(request.operation())) {
+            return failed(ReadOnlyFence.overtaken(keyspace), true);
+          }
+          boolean placementChanged =
+              isPlacementStale(state, keyspace, request.operation(), failure);
+          boolean refused = failure != null && placements.refusals() != refusals;
+          boolean mayBeWritten =
+              written
+                  || (OperationTraits.isWrite(request.operation())
+                      && (failure == null || !failure.failure().definite()));
+          if (!placementChanged && !refused) {
+            return failure == null
+                ? CompletableFuture.completedFuture(response)
+                : failed(failure, written);
+          }
+          if (request.deadlineNanos() - ticker.nanos() <= 0) {
+            return failed(failure == null ? deadlinePassed() : failure, mayBeWritten);
+          }
+          return placements
+              .after(placementChanged ? state.epoch() : placements.now().epoch())
+              .thenComposeAsync(
+                  later ->
+                      run(
+                          later,
+                          later.eventual(keyspace.getIncarnation()),
+                          request,
+                          attempt,
+                          mayBeWritten),
+                  workers)
+              .exceptionallyCompose(failed -> failed(CapstanException.from(failed), mayBeWritten));
+        })
         .thenCompose(Function.identity());
   }
 
@@ -124,12 +122,11 @@ public final class PlacementRetries {
     ClusterState now = placements.now();
     return now.slicesChanged() != state.slicesChanged()
         && slices(keyspace, operation).stream()
-            .anyMatch(
-                slice ->
-                    hasChanged(state, now, slice)
-                        && !(failure == null
-                            && OperationTraits.isWrite(operation)
-                            && covers(state, now, slice)));
+            .anyMatch(slice ->
+                hasChanged(state, now, slice)
+                    && !(failure == null
+                        && OperationTraits.isWrite(operation)
+                        && covers(state, now, slice)));
   }
 
   static boolean hasChanged(ClusterState state, ClusterState now, int slice) {

@@ -69,16 +69,14 @@ final class Registers {
     return context
         .reading(quorum)
         .read(key, majority, majority, SessionFloor.NONE, context.request().deadlineNanos())
-        .thenApply(
-            read -> {
-              var header = OutcomeHeader.newBuilder();
-              read.row()
-                  .map(LastWriteWins::stamp)
-                  .ifPresent(latest -> header.setSession(context.seenTime(latest)));
-              GetResult empty = GetResult.getDefaultInstance();
-              return new OperationResponse(
-                  header.build(), Outcome.newBuilder().setGet(empty).build());
-            });
+        .thenApply(read -> {
+          var header = OutcomeHeader.newBuilder();
+          read.row()
+              .map(LastWriteWins::stamp)
+              .ifPresent(latest -> header.setSession(context.seenTime(latest)));
+          GetResult empty = GetResult.getDefaultInstance();
+          return new OperationResponse(header.build(), Outcome.newBuilder().setGet(empty).build());
+        });
   }
 
   /**
@@ -121,12 +119,11 @@ final class Registers {
               traced.write(key, row, QuorumRule.majority(nodes), context.request().deadlineNanos()),
               (result, done) -> result);
     }
-    return stored.exceptionallyCompose(
-        failure ->
-            CompletableFuture.failedFuture(
-                CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "a majority must store the row before a read at level strong can return it: "
-                        + CapstanException.from(failure).error().getMessage())));
+    return stored.exceptionallyCompose(failure ->
+        CompletableFuture.failedFuture(
+            CapstanException.of(
+                Failure.UNAVAILABLE,
+                "a majority must store the row before a read at level strong can return it: "
+                    + CapstanException.from(failure).error().getMessage())));
   }
 }

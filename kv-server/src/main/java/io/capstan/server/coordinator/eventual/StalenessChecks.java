@@ -103,14 +103,13 @@ public final class StalenessChecks {
   void compare(Shown shown, int bytes) {
     long pause = intervalNanos * (bytes / BYTES_PER_INTERVAL);
     dueNanos.addAndGet(pause);
-    workers.execute(
-        () -> {
-          Shown next = nextWaiting();
-          compareNow(shown);
-          if (next != null) {
-            compareNow(next);
-          }
-        });
+    workers.execute(() -> {
+      Shown next = nextWaiting();
+      compareNow(shown);
+      if (next != null) {
+        compareNow(next);
+      }
+    });
   }
 
   private void compareNow(Shown shown) {

@@ -65,16 +65,15 @@ public record UnstampedWrite(
     return new UnstampedWrite(state, keyspace, lookup, stamps, executor)
         .readRowStamp(Quorum.QUORUM_MAJORITY)
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(withLookupAdvice(failure)))
-        .thenCompose(
-            row -> {
-              // The write may be new, and a fence must neither acknowledge nor store that.
-              if (keyspace.getOptions().getReadOnly() && isLater(row, stamp)) {
-                throw olderThanRow(stamp, row.orElseThrow());
-              }
-              return row.filter(at -> at.compareTo(stamp) >= 0).isPresent()
-                  ? execute()
-                  : CompletableFuture.failedFuture(refusal);
-            });
+        .thenCompose(row -> {
+          // The write may be new, and a fence must neither acknowledge nor store that.
+          if (keyspace.getOptions().getReadOnly() && isLater(row, stamp)) {
+            throw olderThanRow(stamp, row.orElseThrow());
+          }
+          return row.filter(at -> at.compareTo(stamp) >= 0).isPresent()
+              ? execute()
+              : CompletableFuture.failedFuture(refusal);
+        });
   }
 
   private Throwable withLookupAdvice(Throwable failure) {
@@ -108,13 +107,12 @@ public record UnstampedWrite(
       return write(stamp);
     }
     return readRowStamp(quorum.get())
-        .thenCompose(
-            row -> {
-              if (isLater(row, stamp)) {
-                throw olderThanRow(stamp, row.orElseThrow());
-              }
-              return write(stamp);
-            });
+        .thenCompose(row -> {
+          if (isLater(row, stamp)) {
+            throw olderThanRow(stamp, row.orElseThrow());
+          }
+          return write(stamp);
+        });
   }
 
   /**
@@ -167,10 +165,8 @@ public record UnstampedWrite(
     }
     return executor
         .apply(request.with(header.build()).with(Operation.newBuilder().setGet(get).build()))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    register ? failure : withWriteAdvice(failure, quorum)))
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(register ? failure : withWriteAdvice(failure, quorum)))
         .thenApply(read -> state.session(read.header().getSession()).latestStamp());
   }
 

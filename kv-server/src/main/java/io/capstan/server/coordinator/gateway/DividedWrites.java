@@ -90,11 +90,10 @@ final class DividedWrites {
     }
     ByteString next =
         parts.stream()
-            .map(
-                part ->
-                    part.outcome().hasError()
-                        ? RangeDeletes.start(range)
-                        : part.outcome().getDeleteRange().getNext())
+            .map(part ->
+                part.outcome().hasError()
+                    ? RangeDeletes.start(range)
+                    : part.outcome().getDeleteRange().getNext())
             .filter(key -> !key.isEmpty())
             .min(ByteString.unsignedLexicographicalComparator())
             .orElse(ByteString.EMPTY);

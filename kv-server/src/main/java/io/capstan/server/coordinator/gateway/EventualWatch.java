@@ -103,11 +103,8 @@ final class EventualWatch implements KeyspaceWatch {
     List<Region> regions = environment.cluster().get().metadata().getRegionsList();
     // A bookmark has no position in the feeds of other regions, so it cannot fall back to them.
     return probe(WatchedReplicas.of(options.region(), regions, reached), resumes)
-        .thenCompose(
-            probed ->
-                !resumes && lacksReplicas()
-                    ? probe(WatchedReplicas.ALL, false)
-                    : completedFuture(null))
+        .thenCompose(probed ->
+            !resumes && lacksReplicas() ? probe(WatchedReplicas.ALL, false) : completedFuture(null))
         .thenApply(probed -> start());
   }
 
@@ -115,10 +112,9 @@ final class EventualWatch implements KeyspaceWatch {
   private CompletableFuture<@Nullable Void> probe(WatchedReplicas replicas, boolean resumes) {
     return CompletableFuture.allOf(
         watch(replicas).stream()
-            .map(
-                node ->
-                    fetch(node, resumes ? readOf(node).setMaxBytes(1).build() : request)
-                        .thenAccept(reply -> probed(node, reply, resumes)))
+            .map(node ->
+                fetch(node, resumes ? readOf(node).setMaxBytes(1).build() : request)
+                    .thenAccept(reply -> probed(node, reply, resumes)))
             .toArray(CompletableFuture[]::new));
   }
 
@@ -196,11 +192,10 @@ final class EventualWatch implements KeyspaceWatch {
     int waitMillis = maxBytes == 0 ? 0 : WAIT_MILLIS;
     ReadMergesRequest read = readOf(node).setMaxBytes(maxBytes).setWaitMillis(waitMillis).build();
     return fetch(node, read)
-        .thenCompose(
-            reply ->
-                reply.isPresent()
-                    ? completedFuture(new ReplicaPage(this, node, reply))
-                    : failed(node, maxBytes));
+        .thenCompose(reply ->
+            reply.isPresent()
+                ? completedFuture(new ReplicaPage(this, node, reply))
+                : failed(node, maxBytes));
   }
 
   /**
@@ -227,15 +222,14 @@ final class EventualWatch implements KeyspaceWatch {
       String node, ReadMergesRequest read) {
     return completedFuture(node)
         .thenCompose(id -> environment.merges().read(id, read))
-        .handle(
-            (page, failure) -> {
-              if (failure == null) {
-                environment.suspects().remove(node);
-              } else {
-                environment.suspects().add(node);
-              }
-              return Optional.ofNullable(page);
-            });
+        .handle((page, failure) -> {
+          if (failure == null) {
+            environment.suspects().remove(node);
+          } else {
+            environment.suspects().add(node);
+          }
+          return Optional.ofNullable(page);
+        });
   }
 
   /**

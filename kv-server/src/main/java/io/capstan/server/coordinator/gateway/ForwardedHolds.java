@@ -32,22 +32,20 @@ final class ForwardedHolds {
         other -> send.apply(request.with(SnapshotRequests.operation(other)));
     return sendInstead
         .apply(hold.toBuilder().setProvisional(true))
-        .thenCompose(
-            held -> {
-              TransactResult result = held.outcome().getTransact();
-              var confirmation = SnapshotRequests.routedLike(hold).setConfirm(true);
-              return result.getProvisional()
-                  ? sendInstead
-                      .apply(confirmation.setSnapshot(result.getSnapshot()))
-                      .whenComplete(
-                          (kept, failure) -> {
-                            if (failure != null || kept.outcome().hasError()) {
-                              release.accept(result.getSnapshot());
-                            }
-                          })
-                      .thenApply(kept -> confirmed(held, kept))
-                  : CompletableFuture.completedFuture(held);
-            });
+        .thenCompose(held -> {
+          TransactResult result = held.outcome().getTransact();
+          var confirmation = SnapshotRequests.routedLike(hold).setConfirm(true);
+          return result.getProvisional()
+              ? sendInstead
+                  .apply(confirmation.setSnapshot(result.getSnapshot()))
+                  .whenComplete((kept, failure) -> {
+                    if (failure != null || kept.outcome().hasError()) {
+                      release.accept(result.getSnapshot());
+                    }
+                  })
+                  .thenApply(kept -> confirmed(held, kept))
+              : CompletableFuture.completedFuture(held);
+        });
   }
 
   private static OperationResponse confirmed(OperationResponse held, OperationResponse kept) {

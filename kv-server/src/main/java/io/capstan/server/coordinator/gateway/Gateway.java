@@ -210,19 +210,16 @@ public final class Gateway {
             caller,
             request,
             state -> inSession(state, caller, SnapshotScans.replace(request, held.apply(state))))
-        .thenApply(
-            response -> {
-              Outcome outcome = response.outcome();
-              if (releaseAtEnd
-                  && !outcome.hasError()
-                  && SnapshotRequests.page(outcome).getNext().isEmpty()) {
-                release(
-                    caller,
-                    request.header().getKeyspace(),
-                    SnapshotScans.snapshot(snapshot, outcome));
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          Outcome outcome = response.outcome();
+          if (releaseAtEnd
+              && !outcome.hasError()
+              && SnapshotRequests.page(outcome).getNext().isEmpty()) {
+            release(
+                caller, request.header().getKeyspace(), SnapshotScans.snapshot(snapshot, outcome));
+          }
+          return response;
+        });
   }
 
   /**
@@ -302,14 +299,13 @@ public final class Gateway {
     OperationHeader header = planned.build();
     return relay
         .read(state, caller, request, read, part -> header)
-        .thenApply(
-            response -> {
-              // A conversion that began after the plan may have served some of the parts.
-              if (header.getKeyspaceIncarnation() == 0) {
-                Replanning.checkNotSwapped(cluster(), keyspace);
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          // A conversion that began after the plan may have served some of the parts.
+          if (header.getKeyspaceIncarnation() == 0) {
+            Replanning.checkNotSwapped(cluster(), keyspace);
+          }
+          return response;
+        });
   }
 
   private CompletionStage<OperationResponse> admit(
@@ -328,11 +324,10 @@ public final class Gateway {
     } catch (RuntimeException failure) {
       started = CompletableFuture.failedFuture(failure);
     }
-    return started.handle(
-        (response, failure) -> {
-          pending.release(bytes);
-          return failure == null ? response : refused(failure);
-        });
+    return started.handle((response, failure) -> {
+      pending.release(bytes);
+      return failure == null ? response : refused(failure);
+    });
   }
 
   private ClusterState formedCluster() {

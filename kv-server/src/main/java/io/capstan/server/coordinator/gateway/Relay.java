@@ -62,11 +62,10 @@ final class Relay {
           .exceptionally(Gateway::refused);
     }
     return RoutedCall.start(environment, caller, request)
-        .thenCompose(
-            response ->
-                wasDividedMeanwhile(request, response)
-                    ? execute(caller, request)
-                    : CompletableFuture.completedFuture(response));
+        .thenCompose(response ->
+            wasDividedMeanwhile(request, response)
+                ? execute(caller, request)
+                : CompletableFuture.completedFuture(response));
   }
 
   /**
@@ -133,16 +132,13 @@ final class Relay {
     }
     List<CompletableFuture<OperationResponse>> parts =
         headers.stream()
-            .map(
-                header ->
-                    execute(caller, Gateway.derive(request, header, operation))
-                        .toCompletableFuture())
+            .map(header ->
+                execute(caller, Gateway.derive(request, header, operation)).toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done ->
-                DividedWrites.combine(
-                    state, operation, parts.stream().map(CompletableFuture::join).toList()));
+        .thenApply(done ->
+            DividedWrites.combine(
+                state, operation, parts.stream().map(CompletableFuture::join).toList()));
   }
 
   /** Merges the pages of all parts, which must come from the same keyspace and index. */
@@ -184,11 +180,10 @@ final class Relay {
     OperationRequest inNamedShard =
         Gateway.derive(request, narrow(request, address, SliceRanges.NONE), request.operation());
     return RoutedCall.start(environment, caller, inNamedShard)
-        .thenCompose(
-            opened ->
-                opened.outcome().hasError()
-                    ? CompletableFuture.completedFuture(opened)
-                    : adopt(opened, request.user(), address));
+        .thenCompose(opened ->
+            opened.outcome().hasError()
+                ? CompletableFuture.completedFuture(opened)
+                : adopt(opened, request.user(), address));
   }
 
   private CompletionStage<OperationResponse> adopt(
@@ -202,11 +197,10 @@ final class Relay {
     CompletableFuture<?>[] writes =
         address.parts().stream()
             .filter(part -> part.shard().getId() != address.named())
-            .map(
-                part ->
-                    shards
-                        .write(part.shard().getId(), adopt.setSlices(part.slices()).build())
-                        .toCompletableFuture())
+            .map(part ->
+                shards
+                    .write(part.shard().getId(), adopt.setSlices(part.slices()).build())
+                    .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     var adopted = CompletableFuture.allOf(writes).handle((done, failure) -> opened);
     Duration timeout = ADOPTION_TIMEOUT.plusNanos(environment.nodes().roundTripsNanos(4));

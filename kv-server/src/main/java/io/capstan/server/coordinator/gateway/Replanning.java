@@ -31,19 +31,18 @@ final class Replanning {
     }
     return planned
         .exceptionally(Gateway::refused)
-        .thenCompose(
-            response -> {
-              if (!response.outcome().hasError()) {
-                return CompletableFuture.completedFuture(response);
-              }
-              ClusterState now = environment.cluster().get();
-              boolean interrupted =
-                  Pauses.wasConverted(state, now, request)
-                      || (Pauses.blocks(now, request) && now.epoch() != state.epoch());
-              return interrupted && request.deadlineNanos() - environment.ticker().nanos() > 0
-                  ? execute(environment, now, request, work)
-                  : CompletableFuture.completedFuture(response);
-            });
+        .thenCompose(response -> {
+          if (!response.outcome().hasError()) {
+            return CompletableFuture.completedFuture(response);
+          }
+          ClusterState now = environment.cluster().get();
+          boolean interrupted =
+              Pauses.wasConverted(state, now, request)
+                  || (Pauses.blocks(now, request) && now.epoch() != state.epoch());
+          return interrupted && request.deadlineNanos() - environment.ticker().nanos() > 0
+              ? execute(environment, now, request, work)
+              : CompletableFuture.completedFuture(response);
+        });
   }
 
   /** Throws if other nodes may already serve a converted successor of the keyspace. */

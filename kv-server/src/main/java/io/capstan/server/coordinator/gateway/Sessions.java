@@ -39,12 +39,11 @@ final class Sessions {
     Map<Long, Stamp> exact = new HashMap<>(rows.exact());
     exact
         .entrySet()
-        .removeIf(
-            floor ->
-                seen.exact(keyspace, floor.getKey())
-                    .map(stamp -> stamp.compareTo(floor.getValue()))
-                    .filter(order -> crdt ? order == 0 : order >= 0)
-                    .isPresent());
+        .removeIf(floor ->
+            seen.exact(keyspace, floor.getKey())
+                .map(stamp -> stamp.compareTo(floor.getValue()))
+                .filter(order -> crdt ? order == 0 : order >= 0)
+                .isPresent());
     return new UnsettledFloors(exact, rows.evicted());
   }
 

@@ -59,13 +59,12 @@ final class SplitCall {
     List<CompletableFuture<OperationResponse>> wave =
         IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
     return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            done -> {
-              for (int i = first; i < end; i++) {
-                add(i, wave.get(i - first).join());
-              }
-              return runFrom(end);
-            });
+        .thenCompose(done -> {
+          for (int i = first; i < end; i++) {
+            add(i, wave.get(i - first).join());
+          }
+          return runFrom(end);
+        });
   }
 
   /**

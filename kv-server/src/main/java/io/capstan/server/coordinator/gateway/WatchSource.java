@@ -53,14 +53,13 @@ record WatchSource(Gateway gateway, Caller caller, Scope scope, WatchSessions.Se
     Operation operation = Operation.newBuilder().setReadChanges(request).build();
     return gateway
         .execute(caller, scope.header, operation, scope.timeout.plusMillis(request.getWaitMillis()))
-        .thenApply(
-            done -> {
-              if (done.outcome().hasError()) {
-                throw CapstanException.from(done.outcome().getError());
-              }
-              session.merge(gateway.cluster().session(done.header().getSession()));
-              return done.outcome().getReadChanges();
-            });
+        .thenApply(done -> {
+          if (done.outcome().hasError()) {
+            throw CapstanException.from(done.outcome().getError());
+          }
+          session.merge(gateway.cluster().session(done.header().getSession()));
+          return done.outcome().getReadChanges();
+        });
   }
 
   @Override

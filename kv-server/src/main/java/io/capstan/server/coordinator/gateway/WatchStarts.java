@@ -50,13 +50,12 @@ final class WatchStarts {
             .orElse(FeedBookmarks.oldest(0, slices));
     return FeedBookmarks.divide(from, layout, keyspace).stream()
         .map(part -> FeedRead.newBuilder().setFrom(part))
-        .map(
-            read ->
-                ReadChanges.newBuilder()
-                    .setKeys(keys)
-                    .setWantBefore(request.getWantBefore())
-                    .setFeed(read.setNow(resume.isEmpty()))
-                    .build())
+        .map(read ->
+            ReadChanges.newBuilder()
+                .setKeys(keys)
+                .setWantBefore(request.getWantBefore())
+                .setFeed(read.setNow(resume.isEmpty()))
+                .build())
         .toList();
   }
 

@@ -29,32 +29,29 @@ final class HeldReleases {
     SnapshotCommand release =
         SnapshotCommand.newBuilder().setId(id).setNode(node).setRelease(true).build();
     return attempt(shard, release)
-        .thenAccept(
-            missed -> {
-              if (missed && repeating.tryAcquire()) {
-                Futures.onCompletion(
-                    repeat(shard, release, FIRST_DELAY), (done, failure) -> repeating.release());
-              }
-            });
+        .thenAccept(missed -> {
+          if (missed && repeating.tryAcquire()) {
+            Futures.onCompletion(
+                repeat(shard, release, FIRST_DELAY), (done, failure) -> repeating.release());
+          }
+        });
   }
 
   private CompletionStage<Boolean> repeat(int shard, SnapshotCommand release, Duration delay) {
     return CompletableFuture.completedFuture(delay)
         .thenCompose(calls.timers()::delay)
         .thenCompose(due -> attempt(shard, release))
-        .thenCompose(
-            missed ->
-                missed && delay.compareTo(LAST_DELAY) < 0
-                    ? repeat(shard, release, delay.multipliedBy(2))
-                    : CompletableFuture.completedFuture(missed));
+        .thenCompose(missed ->
+            missed && delay.compareTo(LAST_DELAY) < 0
+                ? repeat(shard, release, delay.multipliedBy(2))
+                : CompletableFuture.completedFuture(missed));
   }
 
   /** Returns true if the release failed, and may succeed later. */
   private CompletionStage<Boolean> attempt(int shard, SnapshotCommand release) {
     return calls
         .send(shard, release, calls.ticker().nanos() + ViewCalls.RELEASE_TIMEOUT.toNanos())
-        .handle(
-            (done, thrown) ->
-                thrown != null && CapstanException.from(thrown).failure().retryable());
+        .handle((done, thrown) ->
+            thrown != null && CapstanException.from(thrown).failure().retryable());
   }
 }

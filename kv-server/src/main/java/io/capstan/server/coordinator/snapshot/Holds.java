@@ -82,12 +82,11 @@ record Holds(
             shard ->
                 readViews.send(
                     shard, SnapshotCommand.newBuilder().setHold(hold.setSlices(slices.get(shard)))))
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                release(handle);
-              }
-            })
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            release(handle);
+          }
+        })
         .thenApply(done -> handle);
   }
 

@@ -56,11 +56,10 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
     return replica(shard)
         .rows()
         .openView(ReadView.Mode.WATCHING)
-        .thenAccept(
-            readView -> {
-              readViews.put(shard, readView);
-              Futures.reportFailure(closed.thenRun(readView::close));
-            });
+        .thenAccept(readView -> {
+          readViews.put(shard, readView);
+          Futures.reportFailure(closed.thenRun(readView::close));
+        });
   }
 
   /** Ends each window once it has every entry of the instant. All views must be open. */
@@ -73,13 +72,12 @@ final class LocalSnapshotPoint implements ViewReader, AutoCloseable {
     var log = replica(shard).log();
     return stages
         .during(log.readWait(0), log.followerReadPoint(deadlineNanos, keyspace))
-        .thenAccept(
-            point -> {
-              ReadView readView = readView(shard);
-              readView.window().end();
-              intents.addView(shard, readView.commits());
-              intents.addWindow(readView.window().decided());
-            });
+        .thenAccept(point -> {
+          ReadView readView = readView(shard);
+          readView.window().end();
+          intents.addView(shard, readView.commits());
+          intents.addWindow(readView.window().decided());
+        });
   }
 
   /** Reads a view. A replica that was replaced during its window fails every read. */

@@ -106,11 +106,10 @@ public final class LocalSnapshots {
               return Optional.ofNullable(result);
             },
             Flushes.hereOr(workers))
-        .thenCompose(
-            result ->
-                result.isEmpty() && point.hasChanged() && attemptsLeft > 1
-                    ? attempt(read, attemptsLeft - 1)
-                    : CompletableFuture.completedFuture(recorded(result)));
+        .thenCompose(result ->
+            result.isEmpty() && point.hasChanged() && attemptsLeft > 1
+                ? attempt(read, attemptsLeft - 1)
+                : CompletableFuture.completedFuture(recorded(result)));
   }
 
   /** Opens and confirms the views, but leaves most of the read's time to the leaders. */

@@ -56,12 +56,11 @@ final class QueryResult {
     positions.forEach(position -> keys.addKeys(query.key(position)));
     return readViews
         .send(shard, SnapshotCommand.newBuilder().setGet(keys))
-        .thenAccept(
-            reply -> {
-              for (int i = 0; i < positions.size(); i++) {
-                addRow(positions.get(i), reply.getRows(i));
-              }
-            });
+        .thenAccept(reply -> {
+          for (int i = 0; i < positions.size(); i++) {
+            addRow(positions.get(i), reply.getRows(i));
+          }
+        });
   }
 
   private CompletionStage<?> readRange(int position, Map<Integer, SliceRange> shards) {
@@ -130,10 +129,9 @@ final class QueryResult {
   private static boolean holds(RangeCheck check, ScanResult page) {
     return check.getRowsCount() == page.getRowsCount()
         && IntStream.range(0, check.getRowsCount())
-            .allMatch(
-                i ->
-                    check.getRows(i).getKey().equals(page.getRows(i).getKey())
-                        && check.getRows(i).getVersion().equals(page.getRows(i).getVersion()));
+            .allMatch(i ->
+                check.getRows(i).getKey().equals(page.getRows(i).getKey())
+                    && check.getRows(i).getVersion().equals(page.getRows(i).getVersion()));
   }
 
   /** Returns true if a row that was read expires by the given wall-clock time. */

@@ -95,11 +95,10 @@ public final class SnapshotCoordinator implements SnapshotRunner {
     long startMillis = clock.millis();
     return local
         .read(state, query, deadline, stages)
-        .thenCompose(
-            result ->
-                result.isPresent()
-                    ? afterExpiry(read, result.get(), startMillis, TICKS_MAX)
-                    : readAtLeaders(read, TICKS_MAX));
+        .thenCompose(result ->
+            result.isPresent()
+                ? afterExpiry(read, result.get(), startMillis, TICKS_MAX)
+                : readAtLeaders(read, TICKS_MAX));
   }
 
   private record Read(ViewCalls calls, SnapshotQuery query, int pivot, long deadline) {}
@@ -152,16 +151,14 @@ public final class SnapshotCoordinator implements SnapshotRunner {
       ClusterState state, SnapshotQuery query, OperationRequest request, long deadline) {
     return holds
         .take(state, query, request, deadline)
-        .thenCompose(
-            handle ->
-                QueryResult.of(query, holds.viewsOf(handle, deadline))
-                    .whenComplete(
-                        (rows, failure) -> {
-                          if (failure != null || !rows.isApplied()) {
-                            holds.release(handle);
-                          }
-                        })
-                    .thenApply(rows -> result(with(handle, rows.toProto()), rows.floors())));
+        .thenCompose(handle ->
+            QueryResult.of(query, holds.viewsOf(handle, deadline))
+                .whenComplete((rows, failure) -> {
+                  if (failure != null || !rows.isApplied()) {
+                    holds.release(handle);
+                  }
+                })
+                .thenApply(rows -> result(with(handle, rows.toProto()), rows.floors())));
   }
 
   private static TransactResult.Builder with(SnapshotHandle handle, TransactResult.Builder result) {
@@ -186,13 +183,11 @@ public final class SnapshotCoordinator implements SnapshotRunner {
                 .confirm(handle, deadline)
                 .thenApply(kept -> result(with(kept, applied()), List.of()))
             : readHeld(state, request, handle, deadline);
-    return result.whenComplete(
-        (rows, failure) -> {
-          if (failure != null
-              && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
-            holds.release(handle); // the other shards' views are of no use now
-          }
-        });
+    return result.whenComplete((rows, failure) -> {
+      if (failure != null && CapstanException.from(failure).failure() == Failure.SNAPSHOT_EXPIRED) {
+        holds.release(handle); // the other shards' views are of no use now
+      }
+    });
   }
 
   private CompletionStage<Result> readHeld(

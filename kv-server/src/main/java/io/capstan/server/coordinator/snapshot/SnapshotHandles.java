@@ -30,12 +30,11 @@ final class SnapshotHandles {
 
   static List<SnapshotHandle.Part> parts(List<Shard> shards) {
     return shards.stream()
-        .map(
-            shard ->
-                SnapshotHandle.Part.newBuilder()
-                    .setShard(shard.getId())
-                    .setSlices(SliceRanges.of(shard))
-                    .build())
+        .map(shard ->
+            SnapshotHandle.Part.newBuilder()
+                .setShard(shard.getId())
+                .setSlices(SliceRanges.of(shard))
+                .build())
         .toList();
   }
 
@@ -71,11 +70,10 @@ final class SnapshotHandles {
     return handle.getPartsList().stream()
         .filter(part -> part.getShard() == shard && !part.getNode().isEmpty())
         .findAny()
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT,
-                    "the rows are outside the shards of which the snapshot was taken"))
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INVALID_ARGUMENT,
+                "the rows are outside the shards of which the snapshot was taken"))
         .getNode();
   }
 

@@ -181,11 +181,10 @@ public final class SnapshotParticipant implements ShardCalls {
     return replica
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, QueueLimit.NO_KEYSPACE)
-        .thenApply(
-            confirmed -> {
-              own.markReadyIn(confirmed.term());
-              return confirmed;
-            });
+        .thenApply(confirmed -> {
+          own.markReadyIn(confirmed.term());
+          return confirmed;
+        });
   }
 
   private CompletionStage<SnapshotReply> openView(
@@ -240,16 +239,15 @@ public final class SnapshotParticipant implements ShardCalls {
         .replica()
         .log()
         .readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos, QueueLimit.NO_KEYSPACE)
-        .thenApply(
-            point -> {
-              if (!point.byLeader() || point.term() != entry.term()) {
-                throw StrongReads.leaderChanged(id.shard());
-              }
-              return SnapshotReply.newBuilder()
-                  .addAllDecided(window.decided())
-                  .setBackoffNanos(backoffNanos)
-                  .build();
-            });
+        .thenApply(point -> {
+          if (!point.byLeader() || point.term() != entry.term()) {
+            throw StrongReads.leaderChanged(id.shard());
+          }
+          return SnapshotReply.newBuilder()
+              .addAllDecided(window.decided())
+              .setBackoffNanos(backoffNanos)
+              .build();
+        });
   }
 
   private long chargePause(ReadViewTable.Id id, ReadViewTable.Entry entry) {

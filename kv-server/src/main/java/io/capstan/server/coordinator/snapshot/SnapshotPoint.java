@@ -70,9 +70,8 @@ final class SnapshotPoint implements AutoCloseable {
     List<Integer> others = shards.stream().filter(shard -> shard != pivot).toList();
     return ViewCalls.each(
             others, shard -> open(shard, "", SnapshotCommand.Open.newBuilder(), deadlineNanos))
-        .thenCompose(
-            done ->
-                open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos));
+        .thenCompose(done ->
+            open(pivot, "", SnapshotCommand.Open.newBuilder().setPivot(true), deadlineNanos));
   }
 
   /**
@@ -95,11 +94,10 @@ final class SnapshotPoint implements AutoCloseable {
       int shard, String node, SnapshotCommand.Open.Builder open, long deadlineNanos) {
     return timed(
             shard, SnapshotCommand.newBuilder().setNode(node).setOpen(open).build(), deadlineNanos)
-        .thenAccept(
-            readView -> {
-              readViews.put(shard, readView);
-              intents.addView(shard, readView.getCommitsList());
-            });
+        .thenAccept(readView -> {
+          readViews.put(shard, readView);
+          intents.addView(shard, readView.getCommitsList());
+        });
   }
 
   /** Ends the windows, and fails unless each view's node still leads in the same term. */
@@ -109,11 +107,10 @@ final class SnapshotPoint implements AutoCloseable {
         shard ->
             calls
                 .send(shard, toView(shard, CONFIRM.toBuilder()), deadlineNanos)
-                .thenAccept(
-                    window -> {
-                      intents.addWindow(window.getDecidedList());
-                      backoffNanos.accumulateAndGet(window.getBackoffNanos(), Math::max);
-                    }));
+                .thenAccept(window -> {
+                  intents.addWindow(window.getDecidedList());
+                  backoffNanos.accumulateAndGet(window.getBackoffNanos(), Math::max);
+                }));
   }
 
   /** Sends a command to a shard's view, with the status of the view's intents. */
@@ -128,9 +125,8 @@ final class SnapshotPoint implements AutoCloseable {
     long startNanos = calls.ticker().nanos();
     return calls
         .send(shard, command, deadlineNanos)
-        .whenComplete(
-            (reply, failure) ->
-                fastestCallNanos.merge(shard, calls.ticker().nanos() - startNanos, Math::min));
+        .whenComplete((reply, failure) ->
+            fastestCallNanos.merge(shard, calls.ticker().nanos() - startNanos, Math::min));
   }
 
   /** Returns the longest useful pause of these shards, which must outlast a round trip to each. */
@@ -159,9 +155,8 @@ final class SnapshotPoint implements AutoCloseable {
 
   Map<Integer, Leader> leaders() {
     Map<Integer, Leader> leaders = new TreeMap<>();
-    readViews.forEach(
-        (shard, readView) ->
-            leaders.put(shard, new Leader(readView.getNode(), readView.getTerm())));
+    readViews.forEach((shard, readView) ->
+        leaders.put(shard, new Leader(readView.getNode(), readView.getTerm())));
     return leaders;
   }
 

@@ -94,18 +94,16 @@ final class SnapshotPointSearch<T> {
     changed.clear();
     unknownPrimaries.clear();
     return taken
-        .thenCompose(
-            done ->
-                read.apply(
-                    point,
-                    (shard, command) ->
-                        point
-                            .send(shard, command, deadlineNanos)
-                            .thenApply(reply -> validated(shard, reply))))
+        .thenCompose(done ->
+            read.apply(
+                point,
+                (shard, command) ->
+                    point
+                        .send(shard, command, deadlineNanos)
+                        .thenApply(reply -> validated(shard, reply))))
         .whenComplete((result, failure) -> point.close())
-        .exceptionallyCompose(
-            failure ->
-                changed.isEmpty() && unknownPrimaries.isEmpty() ? failOver(failure) : retry.get());
+        .exceptionallyCompose(failure ->
+            changed.isEmpty() && unknownPrimaries.isEmpty() ? failOver(failure) : retry.get());
   }
 
   private SnapshotReply validated(int shard, SnapshotReply reply) {
@@ -136,12 +134,10 @@ final class SnapshotPointSearch<T> {
             failed.leaders(),
             Duration.ofNanos(Math.min(limitNanos, failed.pauseNanosMax())),
             deadlineNanos)
-        .thenCompose(
-            point ->
-                point.isEmpty()
-                    ? startOver()
-                    : attempt(
-                        point.get(), CompletableFuture.completedFuture(true), this::startOver));
+        .thenCompose(point ->
+            point.isEmpty()
+                ? startOver()
+                : attempt(point.get(), CompletableFuture.completedFuture(true), this::startOver));
   }
 
   private CompletionStage<T> startOver() {

@@ -124,12 +124,11 @@ final class ViewRows {
             limit);
     Comparator<ByteString> order = MergedScan.order(range);
     ByteString next = stored.next();
-    validate(
-        row ->
-            row.keyspace() == keyspace
-                && KeyRanges.contains(range.getKeys(), row.key())
-                && (next == null || order.compare(row.key(), next) < 0)
-                && inSlices.test(row.key()));
+    validate(row ->
+        row.keyspace() == keyspace
+            && KeyRanges.contains(range.getKeys(), row.key())
+            && (next == null || order.compare(row.key(), next) < 0)
+            && inSlices.test(row.key()));
     if (isValid(reply)) {
       List<Map.Entry<ByteString, KeyedRow>> rows = new ArrayList<>();
       stored.rows().forEach(row -> rows.add(Map.entry(row.key(), row)));
@@ -167,9 +166,8 @@ final class ViewRows {
       found.keySet().removeAll(committed.keySet());
       found
           .values()
-          .forEach(
-              row ->
-                  rows.put(sortKeys.position(row.sortKey()), new KeyedRow(row.key(), row.row())));
+          .forEach(row ->
+              rows.put(sortKeys.position(row.sortKey()), new KeyedRow(row.key(), row.row())));
       for (KeyedRow row : committedRows()) {
         matches
             .sortKey(row.key(), row.row().payload())
@@ -250,9 +248,8 @@ final class ViewRows {
       }
     } else if (writes
         && commit.getIntentsList().stream()
-            .anyMatch(
-                named ->
-                    named.getShard() == shard.getId() && named.getIndex() == intent.getIndex())) {
+            .anyMatch(named ->
+                named.getShard() == shard.getId() && named.getIndex() == intent.getIndex())) {
       committed
           .computeIfAbsent(keyOf(lock), key -> new ArrayList<>())
           .add(new CommittedWrite(lock, commit));

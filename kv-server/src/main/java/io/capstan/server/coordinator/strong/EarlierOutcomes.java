@@ -84,12 +84,11 @@ public final class EarlierOutcomes {
   /** Returns true if a conversion keeps a transaction from reaching its first keyspace's record. */
   private static boolean hasRefusedStep(ClusterState state, OperationRequest write) {
     return write.operation().getTransact().getStepsList().stream()
-        .anyMatch(
-            step -> {
-              String name = TransactSteps.keyspace(write.header(), step);
-              return state.converted().hasReplaced(name, step.getKeyspaceIncarnation())
-                  || (state.converted().includes(name) && state.isEventual(name));
-            });
+        .anyMatch(step -> {
+          String name = TransactSteps.keyspace(write.header(), step);
+          return state.converted().hasReplaced(name, step.getKeyspaceIncarnation())
+              || (state.converted().includes(name) && state.isEventual(name));
+        });
   }
 
   /** Returns the response that one of the candidates has recorded, if any. */
@@ -123,14 +122,13 @@ public final class EarlierOutcomes {
     Command command = Command.newBuilder().setIdempotency(identity).setFindKey(find).build();
     return shards
         .findKey(shard, command, write.deadlineNanos())
-        .handle(
-            (outcome, failure) -> {
-              if (failure != null) {
-                throw unavailable(write, CapstanException.from(failure));
-              }
-              return Optional.of(outcome)
-                  .filter(found -> found.getError() != Failure.KEYSPACE_GONE.proto());
-            });
+        .handle((outcome, failure) -> {
+          if (failure != null) {
+            throw unavailable(write, CapstanException.from(failure));
+          }
+          return Optional.of(outcome)
+              .filter(found -> found.getError() != Failure.KEYSPACE_GONE.proto());
+        });
   }
 
   /** Returns a slice of a range deletion, all of whose shards have a record. */

@@ -132,11 +132,10 @@ final class FeedPoll {
   /** Reads a page, after starting the feed if the shard has not done so yet. */
   private CompletionStage<ChangesResult> configuredPage() {
     Optional<ChangesResult> page =
-        read(
-            snapshot ->
-                snapshot.feed().id() < keyspace.getFeed().getId()
-                    ? Optional.empty()
-                    : Optional.of(page(snapshot, from)));
+        read(snapshot ->
+            snapshot.feed().id() < keyspace.getFeed().getId()
+                ? Optional.empty()
+                : Optional.of(page(snapshot, from)));
     if (page.isPresent()) {
       return CompletableFuture.completedFuture(page.get());
     }
@@ -171,13 +170,12 @@ final class FeedPoll {
             environment.timers)
         .thenApplyAsync(
             unchangedBelow ->
-                read(
-                    snapshot -> {
-                      // Waiters do not see the changes that slices bring back from another shard.
-                      boolean stayed = snapshot.applied().getOwnership().getAcquired() == acquired;
-                      return page(
-                          snapshot, stayed ? FeedBookmarks.advance(next, unchangedBelow) : next);
-                    }),
+                read(snapshot -> {
+                  // Waiters do not see the changes that slices bring back from another shard.
+                  boolean stayed = snapshot.applied().getOwnership().getAcquired() == acquired;
+                  return page(
+                      snapshot, stayed ? FeedBookmarks.advance(next, unchangedBelow) : next);
+                }),
             environment.readers);
   }
 

@@ -168,17 +168,16 @@ record HistoryReads(
                 history.read(
                     keyspace, view -> TransactionResults.withRows(transaction, outcome, view)),
             readers)
-        .handle(
-            (result, failure) -> {
-              Outcome.Builder builder = response.outcome().toBuilder();
-              if (failure == null) {
-                builder.getHistoryWriteBuilder().setTransaction(result);
-              } else {
-                String reason = CapstanException.from(failure).error().getMessage();
-                builder.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
-              }
-              return new OperationResponse(response.header(), builder.build());
-            });
+        .handle((result, failure) -> {
+          Outcome.Builder builder = response.outcome().toBuilder();
+          if (failure == null) {
+            builder.getHistoryWriteBuilder().setTransaction(result);
+          } else {
+            String reason = CapstanException.from(failure).error().getMessage();
+            builder.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
+          }
+          return new OperationResponse(response.header(), builder.build());
+        });
   }
 
   static boolean exceedsMaxBytes(ReadChanges read, ChangesResult page) {

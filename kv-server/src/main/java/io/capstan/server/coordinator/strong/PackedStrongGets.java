@@ -111,15 +111,13 @@ final class PackedStrongGets {
     }
 
     void addSubpacks(List<Subpack<PackedGetsResponse>> subpacks, StrongReads reads) {
-      byFloor.forEach(
-          (floor, positions) -> {
-            List<ByteString> keys = positions.select(gets.getKeysList());
-            subpacks.add(
-                new Subpack<>(
-                    positions,
-                    stages ->
-                        reads.getAll(state, replica, keyspace, first.with(stages), floor, keys)));
-          });
+      byFloor.forEach((floor, positions) -> {
+        List<ByteString> keys = positions.select(gets.getKeysList());
+        subpacks.add(
+            new Subpack<>(
+                positions,
+                stages -> reads.getAll(state, replica, keyspace, first.with(stages), floor, keys)));
+      });
     }
   }
 }

@@ -212,12 +212,11 @@ final class StrongLookup {
     OwnershipRecord before = replica.rows().ownership();
     return new PackedLookups(replica.rows(), incarnation, node.clock(), keys)
         .read(node.readers(), node.uncached(), request.stages())
-        .thenApply(
-            results ->
-                served.servedAllSince(before) && !isDeposed(point)
-                    ? PackedGetsResponse.of(
-                        response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results)
-                    : PackedGetsResponse.ALL_DEFERRED);
+        .thenApply(results ->
+            served.servedAllSince(before) && !isDeposed(point)
+                ? PackedGetsResponse.of(
+                    response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results)
+                : PackedGetsResponse.ALL_DEFERRED);
   }
 
   CompletionStage<OperationResponse> at(ReadPoint point) {
@@ -273,13 +272,12 @@ final class StrongLookup {
     if (awaitsWriters()) {
       return waits
           .awaitDecided(locks, claim, deadline)
-          .thenApply(
-              decided -> {
-                if (!decided) {
-                  throw LockWaits.locked();
-                }
-                return read(point.withoutBound());
-              });
+          .thenApply(decided -> {
+            if (!decided) {
+              throw LockWaits.locked();
+            }
+            return read(point.withoutBound());
+          });
     }
     return switch (given) {
       case LEVEL_STRONG ->

@@ -105,12 +105,11 @@ public final class StrongOperations {
     }
     return reads
         .hasOutcome(replica(part.shard()), keyspace, write)
-        .thenAccept(
-            recorded -> {
-              if (!recorded) {
-                throw refusal;
-              }
-            });
+        .thenAccept(recorded -> {
+          if (!recorded) {
+            throw refusal;
+          }
+        });
   }
 
   private CompletionStage<OperationResponse> executeAdmitted(
@@ -185,12 +184,10 @@ public final class StrongOperations {
         .span()
         .begin(Span.Kind.INTERNAL, "commit", "")
         .endWith(replica.log().write(pack, first.deadlineNanos()))
-        .thenApply(
-            written -> {
-              inLog.end();
-              return LoggedPuts.of(
-                  receipts.logged(written, ByteString.EMPTY), pack, written.outcome());
-            });
+        .thenApply(written -> {
+          inLog.end();
+          return LoggedPuts.of(receipts.logged(written, ByteString.EMPTY), pack, written.outcome());
+        });
   }
 
   private CompletionStage<OperationResponse> transact(
@@ -221,12 +218,11 @@ public final class StrongOperations {
         .stages()
         .during(primary.log().readWait(0), point)
         .thenCombine(rows, receipts::snapshot)
-        .whenComplete(
-            (response, failure) -> {
-              if (failure != null) {
-                rows.thenAccept(read -> snapshots.discard(request, read));
-              }
-            });
+        .whenComplete((response, failure) -> {
+          if (failure != null) {
+            rows.thenAccept(read -> snapshots.discard(request, read));
+          }
+        });
   }
 
   private SnapshotRunner.Result counted(Operation operation, SnapshotRunner.Result read) {
@@ -247,10 +243,9 @@ public final class StrongOperations {
     Plan plan = TransactionRequests.plan(state, keyspace, part, request);
     return transactions
         .read(plan, replica(part.shard()), request.deadlineNanos())
-        .thenApply(
-            rows ->
-                new SnapshotRunner.Result(
-                    StrongWrites.outcome(request.operation(), rows), rows.getFloorsList()));
+        .thenApply(rows ->
+            new SnapshotRunner.Result(
+                StrongWrites.outcome(request.operation(), rows), rows.getFloorsList()));
   }
 
   private CompletionStage<OperationResponse> reserve(
@@ -293,27 +288,26 @@ public final class StrongOperations {
                     replica.rows().transactions().locks(),
                     command,
                     request.deadlineNanos()))
-        .thenCompose(
-            written -> {
-              if (closed != null && written.outcome().getFenceRefusal()) {
-                throw ReadOnlyRefusals.of(closed.getName());
-              }
-              OperationResponse response = receipts.written(operation, part.slices(), written);
-              return response.outcome().getHistoryWrite().hasTransaction()
-                  ? reads
-                      .history(replica, keyspaceIncarnation)
-                      .withRows(
-                          operation.getHistoryWrite().getTransaction(),
-                          written.outcome().getHistory(),
-                          response)
-                  : reads.withPresent(
-                      replica,
-                      new ServedSlices(state.layout(), keyspace, part, replica.rows()),
-                      operation,
-                      receipts,
-                      written.position().term(),
-                      response);
-            });
+        .thenCompose(written -> {
+          if (closed != null && written.outcome().getFenceRefusal()) {
+            throw ReadOnlyRefusals.of(closed.getName());
+          }
+          OperationResponse response = receipts.written(operation, part.slices(), written);
+          return response.outcome().getHistoryWrite().hasTransaction()
+              ? reads
+                  .history(replica, keyspaceIncarnation)
+                  .withRows(
+                      operation.getHistoryWrite().getTransaction(),
+                      written.outcome().getHistory(),
+                      response)
+              : reads.withPresent(
+                  replica,
+                  new ServedSlices(state.layout(), keyspace, part, replica.rows()),
+                  operation,
+                  receipts,
+                  written.position().term(),
+                  response);
+        });
   }
 
   private ShardReplica replica(Shard shard) {

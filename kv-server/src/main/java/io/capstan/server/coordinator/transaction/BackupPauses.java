@@ -58,20 +58,18 @@ final class BackupPauses {
     Futures.reportFailure(
         timers
             .completeAfter(Duration.ofMillis(pause.getMillis()), end, true)
-            .thenRun(
-                () -> {
-                  active.remove(id, end);
-                  ticket.close();
-                }));
+            .thenRun(() -> {
+              active.remove(id, end);
+              ticket.close();
+            }));
     return waits
         .read(ticket, deadlineNanos, () -> markWithoutIntents(replica))
         .thenCompose(mark -> awaitApplied(replica.log(), deadlineNanos).thenApply(point -> mark))
-        .whenComplete(
-            (outcome, failure) -> {
-              if (failure != null) {
-                end.complete(true);
-              }
-            });
+        .whenComplete((outcome, failure) -> {
+          if (failure != null) {
+            end.complete(true);
+          }
+        });
   }
 
   /**

@@ -43,17 +43,16 @@ record ConversionSteps(LockWaits waits, Executor workers) {
         .log()
         .write(command, deadlineNanos)
         .thenApply(CommandResult::outcome)
-        .thenCompose(
-            outcome ->
-                outcome.getNumber() == 0
-                    ? CompletableFuture.completedFuture(outcome)
-                    : waits
-                        .awaitResolved(
-                            replica.rows().transactions().locks(),
-                            closed,
-                            Long.MAX_VALUE,
-                            deadlineNanos)
-                        .handle((resolved, stillLocked) -> outcome));
+        .thenCompose(outcome ->
+            outcome.getNumber() == 0
+                ? CompletableFuture.completedFuture(outcome)
+                : waits
+                    .awaitResolved(
+                        replica.rows().transactions().locks(),
+                        closed,
+                        Long.MAX_VALUE,
+                        deadlineNanos)
+                    .handle((resolved, stillLocked) -> outcome));
   }
 
   /** Logs rows. The outcome's floor is the index of their entry. */
@@ -62,14 +61,13 @@ record ConversionSteps(LockWaits waits, Executor workers) {
     return replica
         .log()
         .write(command, deadlineNanos)
-        .thenApply(
-            written ->
-                written.outcome().toBuilder()
-                    .addFloors(
-                        LogFloor.newBuilder()
-                            .setLineage(replica.shard().getLineage())
-                            .setIndex(written.position().index()))
-                    .build());
+        .thenApply(written ->
+            written.outcome().toBuilder()
+                .addFloors(
+                    LogFloor.newBuilder()
+                        .setLineage(replica.shard().getLineage())
+                        .setIndex(written.position().index()))
+                .build());
   }
 
   private CompletionStage<WriteOutcome> read(

@@ -37,11 +37,10 @@ record EarlyValidation(ShardCalls shards, LockWaits waits) {
     }
     return waits
         .awaitDecided(rows.transactions().locks(), Claim.of(checks), deadlineNanos)
-        .thenCompose(
-            decided ->
-                decided && Threads.mayBlock() && new StepReads(rows, checks).wouldFail()
-                    ? confirm(plan.primary(), checks, deadlineNanos)
-                    : CompletableFuture.completedFuture(Optional.empty()))
+        .thenCompose(decided ->
+            decided && Threads.mayBlock() && new StepReads(rows, checks).wouldFail()
+                ? confirm(plan.primary(), checks, deadlineNanos)
+                : CompletableFuture.completedFuture(Optional.empty()))
         .exceptionally(unknown -> Optional.empty()); // the attempt itself reports a lasting error
   }
 
@@ -51,11 +50,10 @@ record EarlyValidation(ShardCalls shards, LockWaits waits) {
     var read = TransactionCommand.newBuilder().setRead(true).addAllSteps(checks);
     return shards
         .call(shard, Command.newBuilder().setTransaction(read).build(), deadlineNanos)
-        .thenApply(
-            outcome ->
-                outcome.getNumber() >= 0 && Steps.failedOnRows(outcome)
-                    ? Optional.of(outcome.toBuilder().clearNumber().build())
-                    : Optional.empty());
+        .thenApply(outcome ->
+            outcome.getNumber() >= 0 && Steps.failedOnRows(outcome)
+                ? Optional.of(outcome.toBuilder().clearNumber().build())
+                : Optional.empty());
   }
 
   private static TransactionStep asCheck(TransactionStep step) {

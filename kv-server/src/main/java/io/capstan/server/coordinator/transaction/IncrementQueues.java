@@ -148,12 +148,10 @@ final class IncrementQueues {
     return latest
         .commit(plan, Stages.NONE)
         .thenApply(whole -> divide(plan, whole))
-        .exceptionallyCompose(
-            failure ->
-                Futures.unwrap(failure) instanceof CapstanException error
-                        && error.failure().definite()
-                    ? CompletableFuture.completedStage(List.of())
-                    : CompletableFuture.failedStage(failure));
+        .exceptionallyCompose(failure ->
+            Futures.unwrap(failure) instanceof CapstanException error && error.failure().definite()
+                ? CompletableFuture.completedStage(List.of())
+                : CompletableFuture.failedStage(failure));
   }
 
   private static List<CommandResult> divide(Plan plan, CommandResult whole) {

@@ -90,12 +90,11 @@ final class LockingRead {
     int shard = order.get(next);
     return CompletableFuture.completedFuture(command(next))
         .thenCompose(command -> shards.call(shard, command, deadlineNanos))
-        .whenComplete(
-            (part, failure) -> {
-              if (failure != null || !part.getApplied()) {
-                release(request.getId(), order.subList(0, next + 1), shards, ticker);
-              }
-            })
+        .whenComplete((part, failure) -> {
+          if (failure != null || !part.getApplied()) {
+            release(request.getId(), order.subList(0, next + 1), shards, ticker);
+          }
+        })
         .thenCompose(part -> from(next + 1, merge(rows, shard, part), deadlineNanos));
   }
 

@@ -24,16 +24,13 @@ record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
   /** Returns the transaction's outcome, or a conflict if rows changed while they were read. */
   CompletionStage<WriteOutcome> run() {
     return round(step -> step)
-        .thenCompose(
-            first -> {
-              WriteOutcome outcome = combine(first);
-              return !outcome.getApplied() || needsOneRound()
-                  ? CompletableFuture.completedFuture(outcome)
-                  : round(
-                          step ->
-                              expecting(step, outcome.getParts(step.getPosition()).getVersion()))
-                      .thenApply(second -> areUnchanged(first, second) ? outcome : Steps.CONFLICT);
-            });
+        .thenCompose(first -> {
+          WriteOutcome outcome = combine(first);
+          return !outcome.getApplied() || needsOneRound()
+              ? CompletableFuture.completedFuture(outcome)
+              : round(step -> expecting(step, outcome.getParts(step.getPosition()).getVersion()))
+                  .thenApply(second -> areUnchanged(first, second) ? outcome : Steps.CONFLICT);
+        });
   }
 
   /**
@@ -51,16 +48,15 @@ record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
   private CompletionStage<Map<Integer, WriteOutcome>> round(UnaryOperator<TransactionStep> form) {
     Map<Integer, Command> reads = new TreeMap<>();
     plan.stepsByShard()
-        .forEach(
-            (shard, steps) ->
-                reads.put(
-                    shard,
-                    Command.newBuilder()
-                        .setTransaction(
-                            TransactionCommand.newBuilder()
-                                .setRead(true)
-                                .addAllSteps(steps.stream().map(form).toList()))
-                        .build()));
+        .forEach((shard, steps) ->
+            reads.put(
+                shard,
+                Command.newBuilder()
+                    .setTransaction(
+                        TransactionCommand.newBuilder()
+                            .setRead(true)
+                            .addAllSteps(steps.stream().map(form).toList()))
+                    .build()));
     return Rounds.send(reads, (shard, read) -> shards.call(shard, read, deadlineNanos));
   }
 
@@ -88,10 +84,8 @@ record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
   private static boolean areUnchanged(
       Map<Integer, WriteOutcome> first, Map<Integer, WriteOutcome> second) {
     return first.entrySet().stream()
-        .allMatch(
-            before ->
-                isUnchanged(
-                    before.getValue(), second.getOrDefault(before.getKey(), Steps.CONFLICT)));
+        .allMatch(before ->
+            isUnchanged(before.getValue(), second.getOrDefault(before.getKey(), Steps.CONFLICT)));
   }
 
   /** A row that was absent both times may have existed in between, unless nothing was removed. */

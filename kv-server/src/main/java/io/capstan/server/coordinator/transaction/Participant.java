@@ -160,22 +160,20 @@ public final class Participant implements ShardCalls {
     return replica
         .log()
         .write(drop, deadlineNanos)
-        .thenCompose(
-            dropped ->
-                waits
-                    .awaitResolved(locks, all, Long.MAX_VALUE, deadlineNanos)
-                    .thenApply(resolved -> dropped.outcome()));
+        .thenCompose(dropped ->
+            waits
+                .awaitResolved(locks, all, Long.MAX_VALUE, deadlineNanos)
+                .thenApply(resolved -> dropped.outcome()));
   }
 
   private static boolean grows(Command command) {
     return command.getMigration().hasChunk()
         || command.getImportRows().getRowsCount() > 0
         || command.getTransaction().getStepsList().stream()
-            .anyMatch(
-                step ->
-                    Steps.writes(step)
-                        && !step.getWrite().hasDelete()
-                        && !step.getWrite().getCompareAndSet().hasDelete());
+            .anyMatch(step ->
+                Steps.writes(step)
+                    && !step.getWrite().hasDelete()
+                    && !step.getWrite().getCompareAndSet().hasDelete());
   }
 
   private static Command requireRepeatable(Command command) {
@@ -214,13 +212,12 @@ public final class Participant implements ShardCalls {
             Claim.of(command),
             deadlineNanos,
             () -> rows.withoutLocks(clock.millis()))
-        .thenApply(
-            outcome -> {
-              if (replica.rows().transactions().readViews().isPast(term)) {
-                throw StrongReads.leaderChanged(replica.shard().getId());
-              }
-              return withFloors(replica, outcome);
-            });
+        .thenApply(outcome -> {
+          if (replica.rows().transactions().readViews().isPast(term)) {
+            throw StrongReads.leaderChanged(replica.shard().getId());
+          }
+          return withFloors(replica, outcome);
+        });
   }
 
   private CompletionStage<WriteOutcome> prepare(
@@ -238,9 +235,8 @@ public final class Participant implements ShardCalls {
             .timed(stages)
             .prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
             .thenApply(CommandResult::outcome)
-            .thenApply(
-                outcome ->
-                    outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
+            .thenApply(outcome ->
+                outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
     track(preparation, vote);
     if (message.getStepsList().stream().anyMatch(step -> step.getWrite().hasGet())) {
       vote = vote.thenApplyAsync(rows::underLocks, workers);

@@ -45,10 +45,9 @@ final class QueuedBatch {
     this.committer = committer;
     this.rows =
         plan.stepsByShard().keySet().stream()
-            .flatMap(
-                shard ->
-                    plan.steps(shard).stream()
-                        .map(step -> new Row(plan.primary(), shard, Claim.Key.of(step))))
+            .flatMap(shard ->
+                plan.steps(shard).stream()
+                    .map(step -> new Row(plan.primary(), shard, Claim.Key.of(step))))
             .toList();
   }
 

@@ -27,12 +27,11 @@ record ReservedRows(Leaders leaders, LockWaits waits, InstantSource clock, Execu
         .reserve(locks, command, deadlineNanos)
         .thenComposeAsync(
             grant -> read(replica, command, grant, deadlineNanos), Flushes.hereOr(workers))
-        .whenComplete(
-            (outcome, failure) -> {
-              if (failure != null) {
-                waits.reservations().release(locks, command.getReservation());
-              }
-            });
+        .whenComplete((outcome, failure) -> {
+          if (failure != null) {
+            waits.reservations().release(locks, command.getReservation());
+          }
+        });
   }
 
   private CompletionStage<WriteOutcome> read(
@@ -53,13 +52,12 @@ record ReservedRows(Leaders leaders, LockWaits waits, InstantSource clock, Execu
             : CompletableFuture.completedFuture(true);
     return drained
         .thenCompose(done -> waits.awaitDecided(locks, claim, deadlineNanos))
-        .thenApply(
-            decided ->
-                decided
-                    ? new StepReads(replica.rows(), own)
-                        .latest(clock.millis(), terms.getValueBytes())
-                        .setNumber(grant == Grant.AFTER_WAIT ? 1 : 0)
-                        .build()
-                    : Steps.CONFLICT);
+        .thenApply(decided ->
+            decided
+                ? new StepReads(replica.rows(), own)
+                    .latest(clock.millis(), terms.getValueBytes())
+                    .setNumber(grant == Grant.AFTER_WAIT ? 1 : 0)
+                    .build()
+                : Steps.CONFLICT);
   }
 }

@@ -24,14 +24,12 @@ final class Rounds {
       BiFunction<Integer, Command, CompletionStage<WriteOutcome>> transport) {
     Map<Integer, WriteOutcome> replies = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> calls = new ArrayList<>();
-    commands.forEach(
-        (shard, command) ->
-            calls.add(
-                CompletableFuture.completedFuture(command)
-                    .thenCompose(sent -> transport.apply(shard, sent))
-                    .handle(
-                        (reply, failure) ->
-                            replies.put(shard, failure == null ? reply : refusal(failure)))));
+    commands.forEach((shard, command) ->
+        calls.add(
+            CompletableFuture.completedFuture(command)
+                .thenCompose(sent -> transport.apply(shard, sent))
+                .handle((reply, failure) ->
+                    replies.put(shard, failure == null ? reply : refusal(failure)))));
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> replies);
   }

@@ -85,10 +85,8 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
     return ownership == null
         || steps.stream()
             .map(TransactionStep::getSlice)
-            .allMatch(
-                slice ->
-                    slice == Steps.PINNED_SLICE
-                        || SliceRanges.contains(ownership.getServed(), slice));
+            .allMatch(slice ->
+                slice == Steps.PINNED_SLICE || SliceRanges.contains(ownership.getServed(), slice));
   }
 
   private WriteOutcome withRows(WriteOutcome outcome, Map<Integer, Row> found) {
@@ -108,17 +106,15 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
     Map<Integer, Row> found = new HashMap<>();
     steps.stream()
         .collect(Collectors.groupingBy(TransactionStep::getKeyspaceIncarnation))
-        .forEach(
-            (keyspace, own) -> {
-              Iterator<Optional<Row>> stored =
-                  rows.getAll(keyspace, own.stream().map(step -> step.getWrite().getKey()).toList())
-                      .rows()
-                      .iterator();
-              own.forEach(
-                  step -> stored.next().ifPresent(row -> found.put(step.getPosition(), row)));
-              Limits.checkBatchAnswer(
-                  found.values().stream().mapToLong(row -> row.payload().size()).sum());
-            });
+        .forEach((keyspace, own) -> {
+          Iterator<Optional<Row>> stored =
+              rows.getAll(keyspace, own.stream().map(step -> step.getWrite().getKey()).toList())
+                  .rows()
+                  .iterator();
+          own.forEach(step -> stored.next().ifPresent(row -> found.put(step.getPosition(), row)));
+          Limits.checkBatchAnswer(
+              found.values().stream().mapToLong(row -> row.payload().size()).sum());
+        });
     return found;
   }
 }

@@ -137,10 +137,8 @@ public final class TransactionCoordinator implements TransactionRunner {
     long deadline = callDeadline(deadlineNanos);
     return unreachable
         .awaitReachable(plan, deadline)
-        .thenCompose(
-            reached ->
-                new LockingRead(plan, request, observed, leaders.roundTrips(), ticker)
-                    .run(deadline));
+        .thenCompose(reached ->
+            new LockingRead(plan, request, observed, leaders.roundTrips(), ticker).run(deadline));
   }
 
   /** Leaves time to tell the client that nothing was written. */
@@ -165,16 +163,13 @@ public final class TransactionCoordinator implements TransactionRunner {
     return (shard, command, deadline) ->
         shards
             .call(shard, command, deadline, stages)
-            .thenApply(
-                reply -> {
-                  reply
-                      .getPartsList()
-                      .forEach(
-                          part ->
-                              Limits.checkBatchAnswer(
-                                  bytes.addAndGet(part.getRow().getValue().size())));
-                  return reply;
-                });
+            .thenApply(reply -> {
+              reply
+                  .getPartsList()
+                  .forEach(part ->
+                      Limits.checkBatchAnswer(bytes.addAndGet(part.getRow().getValue().size())));
+              return reply;
+            });
   }
 
   @Override
@@ -213,17 +208,13 @@ public final class TransactionCoordinator implements TransactionRunner {
       waits.reservations().committing(locks(), reservation);
       return new EarlyValidation(shards.timed(stages), waits.timed(stages))
           .failure(plan, primary.rows(), callDeadline(deadlineNanos))
-          .thenCompose(
-              failed ->
-                  failed.isPresent()
-                      ? decide(plan.asFailure(failed.get()))
-                      : attempt(Order.PARALLEL))
-          .whenComplete(
-              (outcome, failure) -> {
-                if (reservation != 0 && (failure != null || !outcome.getApplied())) {
-                  LockingRead.release(reservation, plan.stepsByShard().keySet(), shards, ticker);
-                }
-              });
+          .thenCompose(failed ->
+              failed.isPresent() ? decide(plan.asFailure(failed.get())) : attempt(Order.PARALLEL))
+          .whenComplete((outcome, failure) -> {
+            if (reservation != 0 && (failure != null || !outcome.getApplied())) {
+              LockingRead.release(reservation, plan.stepsByShard().keySet(), shards, ticker);
+            }
+          });
     }
 
     private LockQueue locks() {
@@ -250,12 +241,11 @@ public final class TransactionCoordinator implements TransactionRunner {
       running.add(id);
       return CompletableFuture.completedFuture(run)
           .thenCompose(this::drive)
-          .whenComplete(
-              (outcome, failure) -> {
-                if (failure != null) {
-                  running.remove(id);
-                }
-              });
+          .whenComplete((outcome, failure) -> {
+            if (failure != null) {
+              running.remove(id);
+            }
+          });
     }
 
     CompletionStage<WriteOutcome> retryIfContended(WriteOutcome outcome) {
@@ -298,14 +288,13 @@ public final class TransactionCoordinator implements TransactionRunner {
       return waits
           .timed(stages)
           .write(primary.log(), locks(), sent.build(), deadlineNanos)
-          .thenApply(
-              written -> {
-                decidedAt = written.position();
-                if (written.outcome().getConflict()) {
-                  resolver.forgetLater(sent.getTransaction().getForgetList());
-                }
-                return written.outcome();
-              });
+          .thenApply(written -> {
+            decidedAt = written.position();
+            if (written.outcome().getConflict()) {
+              resolver.forgetLater(sent.getTransaction().getForgetList());
+            }
+            return written.outcome();
+          });
     }
   }
 }

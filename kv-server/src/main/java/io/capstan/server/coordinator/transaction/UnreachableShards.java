@@ -30,12 +30,11 @@ final class UnreachableShards {
 
   /** Returns the vote of a shard, and suspects the shard if none arrives. */
   CompletionStage<WriteOutcome> observe(int shard, CompletionStage<WriteOutcome> vote) {
-    return vote.whenComplete(
-        (outcome, failure) -> {
-          if (failure != null && CapstanException.from(failure).failure().mayPass()) {
-            suspected.add(shard);
-          }
-        });
+    return vote.whenComplete((outcome, failure) -> {
+      if (failure != null && CapstanException.from(failure).failure().mayPass()) {
+        suspected.add(shard);
+      }
+    });
   }
 
   boolean includeAnyOf(Plan plan) {
@@ -49,12 +48,11 @@ final class UnreachableShards {
     return CompletableFuture.allOf(
         suspected.stream()
             .filter(shard -> !plan.steps(shard).isEmpty())
-            .map(
-                shard ->
-                    shards
-                        .call(shard, PROBE, deadlineNanos)
-                        .thenRun(() -> suspected.remove(shard))
-                        .toCompletableFuture())
+            .map(shard ->
+                shards
+                    .call(shard, PROBE, deadlineNanos)
+                    .thenRun(() -> suspected.remove(shard))
+                    .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
   }
 }

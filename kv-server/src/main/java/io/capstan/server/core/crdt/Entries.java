@@ -46,9 +46,8 @@ public final class Entries {
   public static CrdtState expiration(CrdtState state, long beforeMillis) {
     List<IdRange> expired =
         state.getEntriesList().stream()
-            .filter(
-                entry ->
-                    entry.getExpiresAtMillis() != 0 && entry.getExpiresAtMillis() <= beforeMillis)
+            .filter(entry ->
+                entry.getExpiresAtMillis() != 0 && entry.getExpiresAtMillis() <= beforeMillis)
             .map(entry -> IdRanges.of(entry.getId(), entry.getId(), entry.getExpiresAtMillis()))
             .toList();
     return CrdtState.newBuilder().addAllRemoved(IdRanges.union(expired)).build();

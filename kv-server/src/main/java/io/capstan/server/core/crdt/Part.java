@@ -62,10 +62,9 @@ public record Part(PartKey key, Row row) {
   /** Returns the number in the payload of a counter's part or marker. */
   public static BigInteger amount(ByteString payload) {
     return number(payload)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.INVALID_ARGUMENT, "a row of the counter is not a decimal number"));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.INVALID_ARGUMENT, "a row of the counter is not a decimal number"));
   }
 
   /** Returns the number in a payload, or empty if the payload is anything else. */

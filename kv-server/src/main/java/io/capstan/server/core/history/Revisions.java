@@ -91,17 +91,16 @@ final class Revisions {
   private void defer(Edits.Bulk bulk, long revision, int firstIndex) {
     deferred = true;
     budget.seal();
-    records.defer(
-        (sink, deletedRows) -> {
-          Iterator<Edit> deletions = bulk.deletions().iterator();
-          for (int i = 0; i < bulk.count(); i++) {
-            write(
-                deletions.next(),
-                HistoryKeys.position(revision, firstIndex + i),
-                sink,
-                (key, value) -> deletedRows.accept(key));
-          }
-        });
+    records.defer((sink, deletedRows) -> {
+      Iterator<Edit> deletions = bulk.deletions().iterator();
+      for (int i = 0; i < bulk.count(); i++) {
+        write(
+            deletions.next(),
+            HistoryKeys.position(revision, firstIndex + i),
+            sink,
+            (key, value) -> deletedRows.accept(key));
+      }
+    });
   }
 
   private void write(Edit edit, Position at, Records.Sink sink, History.LatestValues latest) {

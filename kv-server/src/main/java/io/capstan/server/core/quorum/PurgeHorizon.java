@@ -56,9 +56,8 @@ public record PurgeHorizon(long allMillis, Map<Integer, Long> ahead) {
   public SortedMap<Long, List<Integer>> aheadByMillis() {
     SortedMap<Long, List<Integer>> groups = new TreeMap<>();
     new TreeMap<>(ahead)
-        .forEach(
-            (slice, millis) ->
-                groups.computeIfAbsent(millis, unused -> new ArrayList<>()).add(slice));
+        .forEach((slice, millis) ->
+            groups.computeIfAbsent(millis, unused -> new ArrayList<>()).add(slice));
     return groups;
   }
 }

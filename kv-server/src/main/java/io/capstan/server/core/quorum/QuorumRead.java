@@ -254,14 +254,13 @@ public final class QuorumRead {
   private List<ReadEffect> repair() {
 
     List<ReadEffect> effects = new ArrayList<>();
-    answers.forEach(
-        (node, row) -> {
-          if (merged != null
-              && !merged.equals(row.orElse(null))
-              && !merged.equals(repairs.put(node, merged))) {
-            effects.add(new Repair(node, merged));
-          }
-        });
+    answers.forEach((node, row) -> {
+      if (merged != null
+          && !merged.equals(row.orElse(null))
+          && !merged.equals(repairs.put(node, merged))) {
+        effects.add(new Repair(node, merged));
+      }
+    });
     return effects;
   }
 }

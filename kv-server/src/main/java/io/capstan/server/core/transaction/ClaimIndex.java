@@ -14,9 +14,8 @@ public final class ClaimIndex<T> {
   public void add(T holder, Claim claim) {
     claim
         .keys()
-        .forEach(
-            (key, mode) ->
-                byKey.computeIfAbsent(key, unused -> new LinkedHashMap<>(2)).put(holder, mode));
+        .forEach((key, mode) ->
+            byKey.computeIfAbsent(key, unused -> new LinkedHashMap<>(2)).put(holder, mode));
     if (!claim.ranges().isEmpty()) {
       withRanges.put(holder, claim);
     }

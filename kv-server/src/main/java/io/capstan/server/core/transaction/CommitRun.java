@@ -183,12 +183,11 @@ public record CommitRun(
   private List<CommitRecord.Prepared> toCommit() {
     return intents.entrySet().stream()
         .filter(intent -> intent.getValue() != 0)
-        .map(
-            intent ->
-                CommitRecord.Prepared.newBuilder()
-                    .setShard(intent.getKey())
-                    .setIndex(intent.getValue())
-                    .build())
+        .map(intent ->
+            CommitRecord.Prepared.newBuilder()
+                .setShard(intent.getKey())
+                .setIndex(intent.getValue())
+                .build())
         .toList();
   }
 

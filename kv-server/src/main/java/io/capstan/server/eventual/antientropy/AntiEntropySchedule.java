@@ -94,14 +94,12 @@ final class AntiEntropySchedule {
     states.keySet().retainAll(Set.copyOf(shared));
     shared.forEach(each -> states.putIfAbsent(each, new SliceState(nowNanos, 0, nowNanos, false)));
     if (peerWasUnreachable || isPassRequested) {
-      states.replaceAll(
-          (slice, state) -> {
-            long delay =
-                (long) (order.applyAsDouble(slice) * Math.min(intervalNanos, LAST_PAIR_NANOS));
-            return peerWasUnreachable && delay > 0
-                ? state.at(nowNanos + delay)
-                : state.by(nowNanos + delay);
-          });
+      states.replaceAll((slice, state) -> {
+        long delay = (long) (order.applyAsDouble(slice) * Math.min(intervalNanos, LAST_PAIR_NANOS));
+        return peerWasUnreachable && delay > 0
+            ? state.at(nowNanos + delay)
+            : state.by(nowNanos + delay);
+      });
       peerWasUnreachable = false;
       isPassRequested = false;
       passNanos = nowNanos;

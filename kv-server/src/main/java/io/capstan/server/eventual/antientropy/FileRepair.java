@@ -151,19 +151,18 @@ public final class FileRepair implements AutoCloseable {
 
   private void round() {
     if (isCorrupt() && busy.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            try {
-              repairIfDue();
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt(); // the node is shutting down
-            } catch (ExecutionException | RuntimeException e) {
-              LOG.error("Failed to repair the corrupt file; will retry within an hour", e);
-            } finally {
-              inFlight = false;
-              busy.set(false);
-            }
-          });
+      background.execute(() -> {
+        try {
+          repairIfDue();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt(); // the node is shutting down
+        } catch (ExecutionException | RuntimeException e) {
+          LOG.error("Failed to repair the corrupt file; will retry within an hour", e);
+        } finally {
+          inFlight = false;
+          busy.set(false);
+        }
+      });
     }
   }
 

@@ -142,23 +142,22 @@ public final class Rebuild implements AutoCloseable {
     Optional<Completeness.Loss> current = completeness.loss();
     boolean due = current.isPresent() && (!current.equals(loss) || ticker.nanos() - dueNanos >= 0);
     if (due && busy.compareAndSet(false, true)) {
-      background.execute(
-          () -> {
-            try {
-              Optional<List<Held>> slices = held.get();
-              if (!loss.equals(completeness.loss())) {
-                restart();
-              } else if (loss.isPresent() && slices.isPresent()) {
-                copyAndMerge(slices.get());
-              }
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            } catch (IOException | RuntimeException e) {
-              LOG.warn("Failed to rebuild the lost rows; will retry", e);
-            } finally {
-              busy.set(false);
-            }
-          });
+      background.execute(() -> {
+        try {
+          Optional<List<Held>> slices = held.get();
+          if (!loss.equals(completeness.loss())) {
+            restart();
+          } else if (loss.isPresent() && slices.isPresent()) {
+            copyAndMerge(slices.get());
+          }
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        } catch (IOException | RuntimeException e) {
+          LOG.warn("Failed to rebuild the lost rows; will retry", e);
+        } finally {
+          busy.set(false);
+        }
+      });
     }
   }
 

@@ -74,19 +74,17 @@ record RowCopies(Replica from, Replica to, boolean isOptional, PeerTimeout timeo
     }
     return to.store(key, row)
         .thenApply(stored -> !stored.superseded())
-        .exceptionallyCompose(
-            refusal ->
-                CapstanException.from(refusal).failure() == Failure.STAMP_TOO_OLD
-                    ? from.store(key, LastWriteWins.deletionOf(row)).thenApply(stored -> true)
-                    : CompletableFuture.failedFuture(refusal));
+        .exceptionallyCompose(refusal ->
+            CapstanException.from(refusal).failure() == Failure.STAMP_TOO_OLD
+                ? from.store(key, LastWriteWins.deletionOf(row)).thenApply(stored -> true)
+                : CompletableFuture.failedFuture(refusal));
   }
 
   private CompletionStage<Boolean> tolerant(CompletionStage<Boolean> copy) {
-    return copy.exceptionallyCompose(
-        refusal ->
-            isOptional && CapstanException.from(refusal).failure() != Failure.UNAVAILABLE
-                ? CompletableFuture.completedFuture(false)
-                : CompletableFuture.failedFuture(refusal));
+    return copy.exceptionallyCompose(refusal ->
+        isOptional && CapstanException.from(refusal).failure() != Failure.UNAVAILABLE
+            ? CompletableFuture.completedFuture(false)
+            : CompletableFuture.failedFuture(refusal));
   }
 
   /** Waits for the copies, clears the list, and returns how many of them changed a row. */

@@ -192,11 +192,10 @@ public final class CrdtFolder {
       List<Part> due =
           counter.getSealedBeforeMillis() > foldedMillis
               ? List.of()
-              : select(
-                  part ->
-                      part.isRequest()
-                          && part.millis() >= foldedMillis
-                          && part.millis() < horizonMillis);
+              : select(part ->
+                  part.isRequest()
+                      && part.millis() >= foldedMillis
+                      && part.millis() < horizonMillis);
       if (due.isEmpty() && counter.getCleanedBeforeMillis() >= foldedMillis) {
         return CompletableFuture.completedFuture(null);
       }
@@ -206,17 +205,16 @@ public final class CrdtFolder {
                   new RowPage.Entry(
                       Part.marker(part.key()).row(),
                       Row.of(stamper.next(startMillis), Part.payload(part.amount()))))
-          .thenCompose(
-              done -> {
-                CounterState.Builder fields =
-                    CounterState.newBuilder().setCleanedBeforeMillis(foldedMillis);
-                if (!due.isEmpty()) {
-                  fields
-                      .setSealedBeforeMillis(horizonMillis)
-                      .setSealedAtMillis(clock.getAsLong() + 2 * skewMillis);
-                }
-                return store(Counters.update(fields, 0));
-              });
+          .thenCompose(done -> {
+            CounterState.Builder fields =
+                CounterState.newBuilder().setCleanedBeforeMillis(foldedMillis);
+            if (!due.isEmpty()) {
+              fields
+                  .setSealedBeforeMillis(horizonMillis)
+                  .setSealedAtMillis(clock.getAsLong() + 2 * skewMillis);
+            }
+            return store(Counters.update(fields, 0));
+          });
     }
 
     private List<Part> select(Predicate<Part> filter) {
@@ -236,12 +234,11 @@ public final class CrdtFolder {
                   .setUpdatedMillis(Math.max(startMillis, state.getUpdatedMillis()))
                   .build());
       return onAll(replica -> replica.store(key, row))
-          .thenAccept(
-              results -> {
-                if (results.stream().anyMatch(Stored::superseded)) {
-                  throw CapstanException.of(Failure.STAMP_TOO_OLD, "the fold took too long");
-                }
-              });
+          .thenAccept(results -> {
+            if (results.stream().anyMatch(Stored::superseded)) {
+              throw CapstanException.of(Failure.STAMP_TOO_OLD, "the fold took too long");
+            }
+          });
     }
 
     private CompletionStage<Void> storeEach(

@@ -64,16 +64,14 @@ public record CrdtHints(Replica local, ToLongFunction<ReplicaKey> horizons, Exec
       ReplicaKey key, Replica target, CompletableFuture<Void> released) {
     return local
         .read(key)
-        .thenCompose(
-            state ->
-                state
-                    .filter(Row::isCrdt)
-                    .map(row -> CrdtRows.since(row, horizons.applyAsLong(key)))
-                    .map(row -> send(key, row, target, released))
-                    .orElseGet(
-                        () ->
-                            CompletableFuture.completedFuture(
-                                new Stored(LastWriteWins.Fate.KNOWN, false))));
+        .thenCompose(state ->
+            state
+                .filter(Row::isCrdt)
+                .map(row -> CrdtRows.since(row, horizons.applyAsLong(key)))
+                .map(row -> send(key, row, target, released))
+                .orElseGet(() ->
+                    CompletableFuture.completedFuture(
+                        new Stored(LastWriteWins.Fate.KNOWN, false))));
   }
 
   private static CompletionStage<Stored> send(

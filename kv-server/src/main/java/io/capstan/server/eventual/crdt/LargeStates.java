@@ -57,11 +57,10 @@ public final class LargeStates extends ForwardingReplica {
   public CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
     return remote
         .confirm(key, leaf)
-        .thenCompose(
-            response ->
-                isLarge(response.others()) || isConfirmedCrdt(key, response)
-                    ? onWorker(response)
-                    : CompletableFuture.completedFuture(response));
+        .thenCompose(response ->
+            isLarge(response.others()) || isConfirmedCrdt(key, response)
+                ? onWorker(response)
+                : CompletableFuture.completedFuture(response));
   }
 
   @Override

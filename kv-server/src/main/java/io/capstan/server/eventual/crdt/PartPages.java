@@ -81,23 +81,21 @@ public final class PartPages {
     Map<CrdtKey, List<Part>> stored = new HashMap<>();
     for (RowPage.Entry entry : Stream.concat(straddling.stream(), page.rows().stream()).toList()) {
       CrdtKey.containing(entry.key())
-          .ifPresent(
-              crdt -> {
-                List<Part> parts = stored.computeIfAbsent(crdt, unused -> new ArrayList<>());
-                if (entry.row().isCrdt()) {
-                  states.put(crdt, entry.row());
-                } else {
-                  part(entry).ifPresent(parts::add);
-                }
-              });
+          .ifPresent(crdt -> {
+            List<Part> parts = stored.computeIfAbsent(crdt, unused -> new ArrayList<>());
+            if (entry.row().isCrdt()) {
+              states.put(crdt, entry.row());
+            } else {
+              part(entry).ifPresent(parts::add);
+            }
+          });
     }
     Map<ByteString, Row> rows = new TreeMap<>(request.order().comparator());
     page.rows().forEach(entry -> rows.put(entry.key(), Row.tombstone(entry.row().version())));
-    stored.forEach(
-        (crdt, parts) ->
-            new PartView(crdt, states.get(crdt))
-                .parts(parts, key -> covers(request, page, key.row()))
-                .forEach(part -> rows.put(part.key().row(), part.row())));
+    stored.forEach((crdt, parts) ->
+        new PartView(crdt, states.get(crdt))
+            .parts(parts, key -> covers(request, page, key.row()))
+            .forEach(part -> rows.put(part.key().row(), part.row())));
     return new RowPage(
         rows.entrySet().stream()
             .map(row -> new RowPage.Entry(row.getKey(), row.getValue()))

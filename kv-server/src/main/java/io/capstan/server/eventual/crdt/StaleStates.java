@@ -56,20 +56,15 @@ public record StaleStates(
     CompletionStage<Optional<Row>> current =
         source == null ? CompletableFuture.completedFuture(Optional.empty()) : source.read(key);
     return current
-        .thenApply(
-            found ->
-                found
-                    .filter(Row::isCrdt)
-                    .map(state -> CrdtRows.merge(recent, state))
-                    .orElse(recent))
+        .thenApply(found ->
+            found.filter(Row::isCrdt).map(state -> CrdtRows.merge(recent, state)).orElse(recent))
         .thenCompose(
             trimmed -> writer.replace(key.toBytes(), row.version(), trimmed, Duration.ZERO))
-        .thenCompose(
-            done ->
-                done.superseded()
-                    ? local
-                        .read(key)
-                        .thenCompose(changed -> trim(key, changed.orElse(null), horizonMillis))
-                    : CompletableFuture.completedFuture(null));
+        .thenCompose(done ->
+            done.superseded()
+                ? local
+                    .read(key)
+                    .thenCompose(changed -> trim(key, changed.orElse(null), horizonMillis))
+                : CompletableFuture.completedFuture(null));
   }
 }

@@ -192,13 +192,12 @@ public final class ConflictJournal {
 
   /** Adds evictions to the batch, oldest first, until every journal is within its limits. */
   public void trim(RowStore.Batch batch) {
-    journals.forEach(
-        (incarnation, journal) -> {
-          int capacity = writesMax.applyAsInt(incarnation);
-          while (capacity >= 0 && journal.isMoreThan(capacity, bytesMax)) {
-            evict(batch, journal, journal.writes.keySet().iterator().next());
-          }
-        });
+    journals.forEach((incarnation, journal) -> {
+      int capacity = writesMax.applyAsInt(incarnation);
+      while (capacity >= 0 && journal.isMoreThan(capacity, bytesMax)) {
+        evict(batch, journal, journal.writes.keySet().iterator().next());
+      }
+    });
   }
 
   private void evict(RowStore.Batch batch, Kept journal, VersionKey write) {

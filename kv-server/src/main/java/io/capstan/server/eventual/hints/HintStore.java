@@ -262,12 +262,11 @@ public final class HintStore implements HintKeeper {
     Map<String, Long> pending = new TreeMap<>();
     totals
         .all()
-        .forEach(
-            (node, total) -> {
-              if (total.rows() > 0) {
-                pending.put(node, total.rows());
-              }
-            });
+        .forEach((node, total) -> {
+          if (total.rows() > 0) {
+            pending.put(node, total.rows());
+          }
+        });
     return pending;
   }
 

@@ -104,11 +104,10 @@ public final class IndexBuilder {
     }
     return CompletableFuture.completedFuture(store)
         .thenComposeAsync(unused -> begin(), blocking)
-        .exceptionally(
-            failure -> {
-              report(failure);
-              return null;
-            })
+        .exceptionally(failure -> {
+          report(failure);
+          return null;
+        })
         .thenRun(() -> busy.set(false));
   }
 

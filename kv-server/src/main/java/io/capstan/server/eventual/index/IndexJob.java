@@ -59,10 +59,8 @@ record IndexJob(KeyspaceSlice slice, Kind source) {
   /** Returns the keys that the job has yet to read, or empty if it is no longer recorded. */
   Optional<KeyRange> remaining(View view) {
     return Optional.ofNullable(view.get(key()))
-        .map(
-            suffix ->
-                new KeyRange(
-                    key(source, suffix), IndexKeys.prefix(source, slice).toPrefixEndBytes()));
+        .map(suffix ->
+            new KeyRange(key(source, suffix), IndexKeys.prefix(source, slice).toPrefixEndBytes()));
   }
 
   boolean isAtStart(View view) {

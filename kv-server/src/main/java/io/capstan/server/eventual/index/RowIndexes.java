@@ -171,10 +171,9 @@ public final class RowIndexes {
   public void ingesting(Collection<KeyspaceSlice> slices, Runnable task) {
     try {
       if (beginBypass() && !marked.containsAll(slices)) {
-        durably(
-            () ->
-                slices.forEach(
-                    each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)));
+        durably(() ->
+            slices.forEach(
+                each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)));
       }
       requireBuilds(slices);
       marked.addAll(slices);

@@ -181,11 +181,10 @@ public record DeferredRows(
             write.key(),
             row.isCrdt() && horizonMillis > 0 ? CrdtRows.since(row, horizonMillis) : row)
         .thenApply(stored -> true)
-        .exceptionallyCompose(
-            refusal ->
-                isObsolete(write, horizonMillis, CapstanException.from(refusal).failure())
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(refusal));
+        .exceptionallyCompose(refusal ->
+            isObsolete(write, horizonMillis, CapstanException.from(refusal).failure())
+                ? CompletableFuture.completedFuture(false)
+                : CompletableFuture.failedFuture(refusal));
   }
 
   /** May use the disk's reserve: neither these writes nor their slice can be deleted before. */

@@ -157,15 +157,14 @@ public final class MerkleTrees {
 
   /** Discards the trees of some slices, and runs a bulk change of their rows, such as a removal. */
   public void remove(Predicate<KeyspaceSlice> slices, Runnable removal) {
-    locks.holdingAll(
-        () -> {
-          forget(slices);
-          try {
-            removal.run();
-          } finally {
-            forget(slices); // a keyspace may have been dropped in the meantime
-          }
-        });
+    locks.holdingAll(() -> {
+      forget(slices);
+      try {
+        removal.run();
+      } finally {
+        forget(slices); // a keyspace may have been dropped in the meantime
+      }
+    });
   }
 
   /**
@@ -238,13 +237,12 @@ public final class MerkleTrees {
   public Map<KeyspaceSlice, Long> removableFromMillis() {
     Map<KeyspaceSlice, Long> slices = new HashMap<>();
     present()
-        .forEach(
-            (slice, tree) -> {
-              long from = tree.removableFromMillis();
-              if (from != Long.MAX_VALUE) {
-                slices.put(slice, from);
-              }
-            });
+        .forEach((slice, tree) -> {
+          long from = tree.removableFromMillis();
+          if (from != Long.MAX_VALUE) {
+            slices.put(slice, from);
+          }
+        });
     return slices;
   }
 
@@ -433,11 +431,10 @@ public final class MerkleTrees {
 
   /** Saves the trees. The store must have been closed without an error. */
   public void save(TreeFile file) {
-    locks.holdingAll(
-        () -> {
-          table.all().forEach(this::load);
-          file.write(Map.copyOf(table.all()));
-        });
+    locks.holdingAll(() -> {
+      table.all().forEach(this::load);
+      file.write(Map.copyOf(table.all()));
+    });
   }
 
   /** Returns the storage keys of the corrupt rows found since the last call. */

@@ -69,13 +69,12 @@ final class TreeTable {
 
   synchronized void discard(Predicate<KeyspaceSlice> slices) {
     for (Map<KeyspaceSlice, LiveTree> trees : List.of(building, finished)) {
-      trees.forEach(
-          (slice, live) -> {
-            if (slices.test(slice)) {
-              live.discard(); // first, because writes skip a removed tree
-              trees.remove(slice);
-            }
-          });
+      trees.forEach((slice, live) -> {
+        if (slices.test(slice)) {
+          live.discard(); // first, because writes skip a removed tree
+          trees.remove(slice);
+        }
+      });
     }
   }
 

@@ -272,12 +272,11 @@ public final class Purge {
   private CompletionStage<?> retriedLater(CompletionStage<?> change, Row row, SliceSweep sweep) {
     return change
         .thenRun(reclaimed::incrementAndGet)
-        .exceptionally(
-            failure -> {
-              LOG.debug("Cannot reclaim a row now; will retry", failure);
-              sweep.keep(row);
-              return null;
-            });
+        .exceptionally(failure -> {
+          LOG.debug("Cannot reclaim a row now; will retry", failure);
+          sweep.keep(row);
+          return null;
+        });
   }
 
   private CompletionStage<?> expire(ReplicaKey key, Row row, long expiredMillis) {
@@ -302,11 +301,10 @@ public final class Purge {
           folder
               .fold(slice.keyspaceIncarnation(), crdt, purgedMillis)
               .thenRun(reclaimed::incrementAndGet)
-              .exceptionally(
-                  failure -> {
-                    LOG.debug("Cannot fold a CRDT now; will retry", failure);
-                    return null;
-                  }));
+              .exceptionally(failure -> {
+                LOG.debug("Cannot fold a CRDT now; will retry", failure);
+                return null;
+              }));
       if (folds.size() >= (isDistant ? DISTANT_FOLDS_AT_ONCE : FOLDS_AT_ONCE)
           || foldBytes >= FOLD_BYTES_MAX) {
         awaitFolds();

@@ -62,9 +62,8 @@ public final class PurgeParticipant {
     writer
         .trees()
         .present()
-        .forEach(
-            (slice, tree) ->
-                digests.merge(slice.keyspaceIncarnation(), tree.total().high(), Long::sum));
+        .forEach((slice, tree) ->
+            digests.merge(slice.keyspaceIncarnation(), tree.total().high(), Long::sum));
     return digests;
   }
 
@@ -86,10 +85,9 @@ public final class PurgeParticipant {
   private void checkCanClose(long throughMillis) {
     newFeatureRefusal
         .get()
-        .ifPresent(
-            refusal -> {
-              throw refusal;
-            });
+        .ifPresent(refusal -> {
+          throw refusal;
+        });
     if (lacksRows.getAsBoolean()) {
       throw CapstanException.of(
           Failure.NOT_CAUGHT_UP, "this node has lost rows and cannot take part in a purge");

@@ -57,9 +57,8 @@ public final class Confirmations {
       }
       response
           .depths()
-          .forEach(
-              (slice, bits) ->
-                  depths.merge(new KeyspaceSlice(keyspaceIncarnation, slice), bits, Math::min));
+          .forEach((slice, bits) ->
+              depths.merge(new KeyspaceSlice(keyspaceIncarnation, slice), bits, Math::min));
     }
   }
 }

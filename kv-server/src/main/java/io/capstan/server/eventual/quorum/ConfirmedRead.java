@@ -41,13 +41,12 @@ final class ConfirmedRead {
       List<@Nullable LeafRead> leaves = readLeaves(replica);
       return replica
           .read(key)
-          .thenApply(
-              row -> {
-                KeyRows rows = new KeyRows();
-                rows.add(row.orElse(null));
-                keep(rows, leaves);
-                return row;
-              });
+          .thenApply(row -> {
+            KeyRows rows = new KeyRows();
+            rows.add(row.orElse(null));
+            keep(rows, leaves);
+            return row;
+          });
     }
     Basis known = basis;
     Leaf leaf = known == null ? null : known.leaves().get(0);
@@ -57,13 +56,12 @@ final class ConfirmedRead {
     }
     return replica
         .confirm(key, leaf)
-        .thenApply(
-            response -> {
-              confirmations.record(key.keyspaceIncarnation(), 1, response);
-              return response.confirmed().get(0)
-                  ? Optional.ofNullable(firstRows().row(0))
-                  : response.others();
-            });
+        .thenApply(response -> {
+          confirmations.record(key.keyspaceIncarnation(), 1, response);
+          return response.confirmed().get(0)
+              ? Optional.ofNullable(firstRows().row(0))
+              : response.others();
+        });
   }
 
   /** Returns the equivalent of {@link Replica#readAll}. */
@@ -72,11 +70,10 @@ final class ConfirmedRead {
       List<@Nullable LeafRead> leaves = readLeaves(replica);
       return replica
           .readAll(keys)
-          .thenApply(
-              rows -> {
-                keep(rows, leaves);
-                return rows;
-              });
+          .thenApply(rows -> {
+            keep(rows, leaves);
+            return rows;
+          });
     }
     Basis known = basis;
     if (known == null || known.leaves().isEmpty()) {

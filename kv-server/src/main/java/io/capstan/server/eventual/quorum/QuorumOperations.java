@@ -170,12 +170,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   /** Reports the replicas that routed writes still await, with the ticker time of each write. */
   public void forEachUnacknowledged(ObjLongConsumer<String> action) {
-    runs.forEach(
-        run -> {
-          if (run instanceof RoutedWriteRun write) {
-            write.forEachUnacknowledged(action);
-          }
-        });
+    runs.forEach(run -> {
+      if (run instanceof RoutedWriteRun write) {
+        write.forEachUnacknowledged(action);
+      }
+    });
   }
 
   @Override
@@ -406,9 +405,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     Replica replica =
         replicas
             .apply(node)
-            .orElseThrow(
-                () ->
-                    CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
+            .orElseThrow(() ->
+                CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
     return decorate(node, replica);
   }
 
@@ -426,12 +424,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         Stages.Interval asked =
             stages.begin(replica.isLocal() ? Wait.READ : new Wait.Peer(node), sentNanos);
         return call.apply(replica)
-            .whenComplete(
-                (answer, failure) -> {
-                  long now = now();
-                  asked.endAt(now);
-                  hedgeDelay.answered(node, sentNanos, now);
-                });
+            .whenComplete((answer, failure) -> {
+              long now = now();
+              asked.endAt(now);
+              hedgeDelay.answered(node, sentNanos, now);
+            });
       }
       throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");
     } catch (RuntimeException e) {

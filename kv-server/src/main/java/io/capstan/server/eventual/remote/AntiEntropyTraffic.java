@@ -20,11 +20,10 @@ public final class AntiEntropyTraffic {
       CompletionStage<ReplicaAnswer> answered = peer.apply(request);
       // measured after sending, which fills in more fields
       bytes.add(request.build().getSerializedSize());
-      return answered.thenApply(
-          answer -> {
-            bytes.add(answer.getSerializedSize());
-            return answer;
-          });
+      return answered.thenApply(answer -> {
+        bytes.add(answer.getSerializedSize());
+        return answer;
+      });
     };
   }
 

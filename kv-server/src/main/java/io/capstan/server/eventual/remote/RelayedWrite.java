@@ -157,13 +157,12 @@ public final class RelayedWrite {
       CompletionStage<ReplicaAnswer> sent =
           start
               .thenCompose(rows -> relays.peers.apply(node, rows.toBuilder()))
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (isFromReplica(failure) && !response.isDone()) {
-                      relays.avoid(relay);
-                      complete(answer, failure);
-                    }
-                  });
+              .whenComplete((answer, failure) -> {
+                if (isFromReplica(failure) && !response.isDone()) {
+                  relays.avoid(relay);
+                  complete(answer, failure);
+                }
+              });
       CompletionStage<ReplicaAnswer> earlier = direct.compareAndExchange(null, sent);
       if (earlier != null) {
         return earlier;

@@ -128,11 +128,10 @@ public final class RemoteReplica implements Replica {
             first.key().keyspaceIncarnation(), ReplicaRequest.newBuilder().setMutations(message))
         .thenApply(answer -> ReplicaCodec.decode(answer.getStoredRows(), rows.size()))
         .whenComplete((stored, failure) -> room.note(first.row(), failure))
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.OPERATION_UNSUPPORTED
-                    ? Replica.super.storeAll(rows)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.OPERATION_UNSUPPORTED
+                ? Replica.super.storeAll(rows)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static Mutation mutation(ReplicaKey key, Row row) {
@@ -171,11 +170,10 @@ public final class RemoteReplica implements Replica {
             .setReadKeys(message)
             .setLeaves(ConfirmationCodec.encode(leaves));
     return send(keys.get(0).keyspaceIncarnation(), request)
-        .exceptionallyCompose(
-            failure ->
-                mayServeSingleKeys(CapstanException.from(failure).failure())
-                    ? CompletableFuture.completedFuture(ReplicaAnswer.getDefaultInstance())
-                    : CompletableFuture.failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            mayServeSingleKeys(CapstanException.from(failure).failure())
+                ? CompletableFuture.completedFuture(ReplicaAnswer.getDefaultInstance())
+                : CompletableFuture.failedFuture(failure))
         .thenApply(
             answer -> ConfirmationCodec.decode(answer, ReplicaCodec.decode(answer.getKeyRows())));
   }

@@ -141,19 +141,16 @@ public final class ReplicaRequests {
         fence.check(incarnation, request.getTree().getSlice(), request.getEpoch());
         yield local
             .tree(merkleRequest(incarnation, request.getTree()))
-            .thenApply(
-                answer ->
-                    ReplicaAnswer.newBuilder()
-                        .setTree(encode(answer, request.getTree().getProof())));
+            .thenApply(answer ->
+                ReplicaAnswer.newBuilder().setTree(encode(answer, request.getTree().getProof())));
       }
       case KNOWN -> {
         fence.check(incarnation, request.getKnown().getSlice(), request.getEpoch());
         yield local
             .others(knownRows(incarnation, request.getKnown()))
-            .thenApply(
-                others ->
-                    ReplicaAnswer.newBuilder()
-                        .setOthers(ReplicaCodec.encode(others, request.getKnown().getTimesOnly())));
+            .thenApply(others ->
+                ReplicaAnswer.newBuilder()
+                    .setOthers(ReplicaCodec.encode(others, request.getKnown().getTimesOnly())));
       }
       case CLOSE_STAMPS -> close(incarnation, request.getCloseStamps());
       case REMOVABLE ->
@@ -219,19 +216,17 @@ public final class ReplicaRequests {
 
   private static RemovableAnswer.Builder encode(Map<KeyspaceSlice, Long> removableFromMillis) {
     Map<Integer, Map<Integer, Long>> keyspaces = new TreeMap<>();
-    removableFromMillis.forEach(
-        (slice, millis) ->
-            keyspaces
-                .computeIfAbsent(slice.keyspaceIncarnation(), unused -> new TreeMap<>())
-                .put(slice.slice(), millis));
+    removableFromMillis.forEach((slice, millis) ->
+        keyspaces
+            .computeIfAbsent(slice.keyspaceIncarnation(), unused -> new TreeMap<>())
+            .put(slice.slice(), millis));
     RemovableAnswer.Builder answer = RemovableAnswer.newBuilder();
-    keyspaces.forEach(
-        (keyspace, slices) ->
-            answer
-                .addKeyspacesBuilder()
-                .setIncarnation(keyspace)
-                .setFromMillis(Collections.min(slices.values()))
-                .putAllSliceFromMillis(slices));
+    keyspaces.forEach((keyspace, slices) ->
+        answer
+            .addKeyspacesBuilder()
+            .setIncarnation(keyspace)
+            .setFromMillis(Collections.min(slices.values()))
+            .putAllSliceFromMillis(slices));
     return answer;
   }
 
@@ -245,17 +240,15 @@ public final class ReplicaRequests {
     storeFence.check(request.getKeyspaceIncarnation(), request.getEpoch());
     return local
         .storeAll(rows)
-        .thenApply(
-            results -> {
-              // Check again: a slice's new owner may have copied it before the row was synced.
-              for (ReplicaWrite write : rows) {
-                fence.check(
-                    request.getKeyspaceIncarnation(), write.key().slice(), request.getEpoch());
-              }
-              var answer = StoredRows.newBuilder();
-              results.forEach(stored -> answer.addResults(ReplicaCodec.encode(stored)));
-              return answer;
-            });
+        .thenApply(results -> {
+          // Check again: a slice's new owner may have copied it before the row was synced.
+          for (ReplicaWrite write : rows) {
+            fence.check(request.getKeyspaceIncarnation(), write.key().slice(), request.getEpoch());
+          }
+          var answer = StoredRows.newBuilder();
+          results.forEach(stored -> answer.addResults(ReplicaCodec.encode(stored)));
+          return answer;
+        });
   }
 
   private ReplicaKey key(ReplicaRequest request, ByteString key) {

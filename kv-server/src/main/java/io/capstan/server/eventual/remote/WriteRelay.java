@@ -95,13 +95,12 @@ public final class WriteRelay {
   }
 
   private void sweep() {
-    unmatched.forEach(
-        (key, outcome) -> {
-          if (outcome.isOld && unmatched.remove(key, outcome)) {
-            outcome.response.completeExceptionally(unknown());
-          }
-          outcome.isOld = true;
-        });
+    unmatched.forEach((key, outcome) -> {
+      if (outcome.isOld && unmatched.remove(key, outcome)) {
+        outcome.response.completeExceptionally(unknown());
+      }
+      outcome.isOld = true;
+    });
   }
 
   private static CapstanException unknown() {

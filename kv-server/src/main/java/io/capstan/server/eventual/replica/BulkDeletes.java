@@ -33,11 +33,10 @@ final class BulkDeletes {
   void removeDropped() {
     if (isRemovalQueued.compareAndSet(false, true)) {
       Futures.ignoreFailure(
-          runtime.exclusively(
-              () -> {
-                isRemovalQueued.set(false);
-                write(this::removeRowsOfDropped);
-              }));
+          runtime.exclusively(() -> {
+            isRemovalQueued.set(false);
+            write(this::removeRowsOfDropped);
+          }));
     }
   }
 

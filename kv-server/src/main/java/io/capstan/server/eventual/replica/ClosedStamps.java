@@ -235,14 +235,13 @@ public final class ClosedStamps {
 
   public List<Overdue> overdue(Duration within) {
     List<Overdue> overdue = new ArrayList<>();
-    keyspaces.forEach(
-        (keyspace, marks) -> {
-          for (Closing closing : marks.closings().values()) {
-            if (ticker.nanos() - closing.sinceNanos() > within.toNanos()) {
-              overdue.add(new Overdue(keyspace, closing.throughMillis()));
-            }
-          }
-        });
+    keyspaces.forEach((keyspace, marks) -> {
+      for (Closing closing : marks.closings().values()) {
+        if (ticker.nanos() - closing.sinceNanos() > within.toNanos()) {
+          overdue.add(new Overdue(keyspace, closing.throughMillis()));
+        }
+      }
+    });
     return overdue;
   }
 
@@ -266,21 +265,15 @@ public final class ClosedStamps {
 
   private static byte[] toBytes(Map<Integer, Marks> all) {
     StringBuilder lines = new StringBuilder();
-    all.forEach(
-        (keyspace, marks) -> {
-          String name = Integer.toUnsignedString(keyspace) + " ";
-          append(lines, name + PURGED, marks.purged(), "");
-          append(lines, name + UNBOUND, PurgeHorizon.ofAll(marks.unboundMillis()), "");
-          marks
-              .closings()
-              .forEach(
-                  (round, closing) ->
-                      append(
-                          lines,
-                          name + CLOSED,
-                          closing.through(),
-                          " " + Long.toUnsignedString(round)));
-        });
+    all.forEach((keyspace, marks) -> {
+      String name = Integer.toUnsignedString(keyspace) + " ";
+      append(lines, name + PURGED, marks.purged(), "");
+      append(lines, name + UNBOUND, PurgeHorizon.ofAll(marks.unboundMillis()), "");
+      marks
+          .closings()
+          .forEach((round, closing) ->
+              append(lines, name + CLOSED, closing.through(), " " + Long.toUnsignedString(round)));
+    });
     return lines.toString().getBytes(UTF_8);
   }
 
@@ -291,11 +284,10 @@ public final class ClosedStamps {
     }
     horizon
         .aheadByMillis()
-        .forEach(
-            (millis, slices) -> {
-              lines.append(head + " " + millis + round);
-              slices.forEach(slice -> lines.append(' ').append(slice));
-              lines.append('\n');
-            });
+        .forEach((millis, slices) -> {
+          lines.append(head + " " + millis + round);
+          slices.forEach(slice -> lines.append(' ').append(slice));
+          lines.append('\n');
+        });
   }
 }

@@ -154,13 +154,12 @@ final class GroupCommit {
     disk.begin();
     return CompletableFuture.completedFuture(state.store())
         .thenCompose(RowStore::beginFlush)
-        .whenComplete(
-            (done, failure) -> {
-              disk.end();
-              if (failure != null) {
-                runtime.health().failed(Futures.unwrap(failure));
-              }
-            });
+        .whenComplete((done, failure) -> {
+          disk.end();
+          if (failure != null) {
+            runtime.health().failed(Futures.unwrap(failure));
+          }
+        });
   }
 
   private synchronized void endSync() {

@@ -87,23 +87,21 @@ public final class RepairingReplica extends ForwardingReplica {
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     return storeVerified(key, row)
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
-                    ? repair(key, row, failure)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
+                ? repair(key, row, failure)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Repeats the rows singly if one needs the other replicas. Storing a row twice is harmless. */
   @Override
   public CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
     return own.storeAll(rows)
-        .exceptionallyCompose(
-            failure ->
-                switch (CapstanException.from(failure).failure()) {
-                  case CORRUPT_ROW, STAMP_TOO_OLD -> Stored.ofEach(rows, this::storeAgain);
-                  default -> CompletableFuture.failedFuture(failure);
-                });
+        .exceptionallyCompose(failure ->
+            switch (CapstanException.from(failure).failure()) {
+              case CORRUPT_ROW, STAMP_TOO_OLD -> Stored.ofEach(rows, this::storeAgain);
+              default -> CompletableFuture.failedFuture(failure);
+            });
   }
 
   private CompletionStage<Stored> storeAgain(ReplicaWrite write) {
@@ -113,12 +111,10 @@ public final class RepairingReplica extends ForwardingReplica {
   /** Stores a row. A row that is too old is accepted only if enough other replicas have it. */
   private CompletionStage<Stored> storeVerified(ReplicaKey key, Row row) {
     return own.store(key, row)
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.STAMP_TOO_OLD
-                    ? verifyOldRow(
-                        key, row, failure, verified -> takingOldRows.store(key, verified))
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.STAMP_TOO_OLD
+                ? verifyOldRow(key, row, failure, verified -> takingOldRows.store(key, verified))
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** The destination of an old row that the other replicas have vouched for. */
@@ -154,21 +150,20 @@ public final class RepairingReplica extends ForwardingReplica {
           .thenCompose(Function.identity());
     }
     return readFromAll(key, peers)
-        .thenCompose(
-            found -> {
-              int own = coverage.apply(key.slice()) == Coverage.WHOLE ? 1 : 0;
-              long voting = (long) peers.replicas().size() - found.incomplete() + own;
-              List<Row> matching = found.asLateAs(row);
-              Row latest = matching.stream().reduce(row, RepairingReplica::later);
-              if (!matching.isEmpty() && 2L * matching.size() >= voting) {
-                return storeLatest(key, row, latest, refusal, sink);
-              }
-              boolean wasDeleted = latest.isDeleted() && !row.isDeleted();
-              if (wasDeleted || 2L * (found.rows().size() + own - matching.size()) > voting) {
-                return refuse(key, refusal);
-              }
-              return tooFewResponded();
-            });
+        .thenCompose(found -> {
+          int own = coverage.apply(key.slice()) == Coverage.WHOLE ? 1 : 0;
+          long voting = (long) peers.replicas().size() - found.incomplete() + own;
+          List<Row> matching = found.asLateAs(row);
+          Row latest = matching.stream().reduce(row, RepairingReplica::later);
+          if (!matching.isEmpty() && 2L * matching.size() >= voting) {
+            return storeLatest(key, row, latest, refusal, sink);
+          }
+          boolean wasDeleted = latest.isDeleted() && !row.isDeleted();
+          if (wasDeleted || 2L * (found.rows().size() + own - matching.size()) > voting) {
+            return refuse(key, refusal);
+          }
+          return tooFewResponded();
+        });
   }
 
   /**
@@ -252,12 +247,10 @@ public final class RepairingReplica extends ForwardingReplica {
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
     return own.sum(keyspaceIncarnation, slice)
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
-                    ? repairCorruptRows(failure)
-                        .thenCompose(all -> own.sum(keyspaceIncarnation, slice))
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
+                ? repairCorruptRows(failure).thenCompose(all -> own.sum(keyspaceIncarnation, slice))
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<?> repairCorruptRows(Throwable failure) {
@@ -277,21 +270,18 @@ public final class RepairingReplica extends ForwardingReplica {
   private CompletionStage<Stored> repair(ReplicaKey key, @Nullable Row row, Throwable failure) {
     Others peers = others.apply(key);
     return readFromAll(key, peers)
-        .thenCompose(
-            found -> {
-              if (!peers.suffice().test(found.responders())) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              Row latest =
-                  found.rows().stream()
-                      .flatMap(Optional::stream)
-                      .reduce(NOTHING, RepairingReplica::later);
-              CompletionStage<Stored> repaired =
-                  storeIfHeld(key, () -> own.overwriteCorrupt(key, latest));
-              return row == null
-                  ? repaired
-                  : repaired.thenCompose(stored -> storeVerified(key, row));
-            });
+        .thenCompose(found -> {
+          if (!peers.suffice().test(found.responders())) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          Row latest =
+              found.rows().stream()
+                  .flatMap(Optional::stream)
+                  .reduce(NOTHING, RepairingReplica::later);
+          CompletionStage<Stored> repaired =
+              storeIfHeld(key, () -> own.overwriteCorrupt(key, latest));
+          return row == null ? repaired : repaired.thenCompose(stored -> storeVerified(key, row));
+        });
   }
 
   /**

@@ -91,24 +91,21 @@ record ReplicaState(
 
   /** Removes corrupt blocks, and invalidates only what is derived from their ranges. */
   void salvage(Consumer<List<KeyRange>> recordLoss) {
-    store.salvage(
-        (copy, lost) -> {
-          if (KeyRange.of(RowKey.Kind.HINT).overlapsAny(lost)
-              || KeyRange.of(RowKey.Kind.HINT_TOTAL).overlapsAny(lost)) {
-            HintTotals.invalidate(copy);
-          }
-          new RowIndexes(copy).discarding(lost, () -> {});
-          forgetTrees(lost);
-          recordLoss.accept(lost);
-        });
+    store.salvage((copy, lost) -> {
+      if (KeyRange.of(RowKey.Kind.HINT).overlapsAny(lost)
+          || KeyRange.of(RowKey.Kind.HINT_TOTAL).overlapsAny(lost)) {
+        HintTotals.invalidate(copy);
+      }
+      new RowIndexes(copy).discarding(lost, () -> {});
+      forgetTrees(lost);
+      recordLoss.accept(lost);
+    });
   }
 
   void forgetTrees(List<KeyRange> ranges) {
-    trees.forget(
-        slice ->
-            KeyRange.of(
-                    new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY))
-                .overlapsAny(ranges));
+    trees.forget(slice ->
+        KeyRange.of(new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY))
+            .overlapsAny(ranges));
   }
 
   /** Reopens the store, which may lose unsynced rows, and reloads all that is derived from them. */

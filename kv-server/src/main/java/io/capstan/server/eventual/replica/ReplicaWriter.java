@@ -178,11 +178,10 @@ public final class ReplicaWriter implements AutoCloseable {
    * @param recordLoss receives the ranges that will lose entries, and may throw to prevent that
    */
   public CompletionStage<Void> salvage(Consumer<List<KeyRange>> recordLoss) {
-    return runtime.exclusively(
-        () -> {
-          runtime.health().suspend(new StoreException("a corrupt file is being repaired", null));
-          state.salvage(recordLoss);
-        });
+    return runtime.exclusively(() -> {
+      runtime.health().suspend(new StoreException("a corrupt file is being repaired", null));
+      state.salvage(recordLoss);
+    });
   }
 
   /** Discards the Merkle trees of the slices that have keys in the ranges. */

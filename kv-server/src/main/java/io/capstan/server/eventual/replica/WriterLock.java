@@ -66,14 +66,13 @@ final class WriterLock {
   private void startExclusive() {
     Runnable task = exclusive.peek();
     if (task != null && holders == 0) {
-      threads.execute(
-          () -> {
-            try {
-              task.run();
-            } finally {
-              endExclusive();
-            }
-          });
+      threads.execute(() -> {
+        try {
+          task.run();
+        } finally {
+          endExclusive();
+        }
+      });
     }
   }
 

@@ -106,10 +106,9 @@ final class WriterPartition {
     runtime.budget().release(work.tasks());
     runtime
         .replies()
-        .execute(
-            () -> {
-              work.tasks().forEach(task -> task.promise().completeExceptionally(refusal));
-              work.flushes().forEach(flush -> flush.completeExceptionally(refusal));
-            });
+        .execute(() -> {
+          work.tasks().forEach(task -> task.promise().completeExceptionally(refusal));
+          work.flushes().forEach(flush -> flush.completeExceptionally(refusal));
+        });
   }
 }

@@ -117,10 +117,9 @@ public final class ConversionSteps {
             reply.getChangedList().stream().map(EventualReply.Keys::getSlice))
         .filter(slice -> !state.holdersOfSlice(slice).include(self))
         .findFirst()
-        .ifPresent(
-            slice -> {
-              throw unavailable("is still handing over the rows of slice " + slice);
-            });
+        .ifPresent(slice -> {
+          throw unavailable("is still handing over the rows of slice " + slice);
+        });
     return reply;
   }
 

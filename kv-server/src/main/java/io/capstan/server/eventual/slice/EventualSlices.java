@@ -82,12 +82,11 @@ public record EventualSlices(String self, MembershipView view) {
     return state.formed()
         ? Optional.of(
             slices(state).stream()
-                .map(
-                    each ->
-                        held(
-                            state.eventual(each.keyspaceIncarnation()),
-                            each.slice(),
-                            completeReplicas(state.holdersOfSlice(each.slice()))))
+                .map(each ->
+                    held(
+                        state.eventual(each.keyspaceIncarnation()),
+                        each.slice(),
+                        completeReplicas(state.holdersOfSlice(each.slice()))))
                 .toList())
         : Optional.empty();
   }
@@ -154,10 +153,9 @@ public record EventualSlices(String self, MembershipView view) {
       String region = state.regionOf(self);
       List<String> local =
           replicas.stream()
-              .filter(
-                  node ->
-                      state.regionOf(node).equals(region)
-                          && !state.holdersOfSlice(slice).awaitRowsAt(node))
+              .filter(node ->
+                  state.regionOf(node).equals(region)
+                      && !state.holdersOfSlice(slice).awaitRowsAt(node))
               .toList();
       List<String> neighbors = others.stream().filter(local::contains).toList();
       int overlap = Quorums.overlapping(local.size(), Quorums.majority(local.size()));

@@ -91,13 +91,12 @@ public final class EventualStatus {
   public Optional<String> incomplete() {
     return completeness
         .loss()
-        .map(
-            loss ->
-                "the node has lost rows of EVENTUAL keyspaces (%s) and does not count toward quorums until it has rebuilt them from the other replicas%s. If they have lost the rows too, or there are no other replicas, start the node with eventual-accept-loss=%s to continue with the remaining rows"
-                    .formatted(
-                        loss.found(),
-                        rebuild.obstacle().map(why -> " (" + why + ")").orElse(""),
-                        loss.id()));
+        .map(loss ->
+            "the node has lost rows of EVENTUAL keyspaces (%s) and does not count toward quorums until it has rebuilt them from the other replicas%s. If they have lost the rows too, or there are no other replicas, start the node with eventual-accept-loss=%s to continue with the remaining rows"
+                .formatted(
+                    loss.found(),
+                    rebuild.obstacle().map(why -> " (" + why + ")").orElse(""),
+                    loss.id()));
   }
 
   /**

@@ -109,11 +109,10 @@ public final class RegionLag implements DistantHints {
     synchronized (this) {
       refresh();
       for (Map<String, Long> times : List.of(hinted, waiting, repairing)) {
-        times.forEach(
-            (target, since) ->
-                RegionHints.nodes(view, target).stream()
-                    .filter(view.get()::holdsSlices)
-                    .forEach(node -> note.accept(node, since)));
+        times.forEach((target, since) ->
+            RegionHints.nodes(view, target).stream()
+                .filter(view.get()::holdsSlices)
+                .forEach(node -> note.accept(node, since)));
       }
     }
     lag.remove("");
@@ -128,12 +127,11 @@ public final class RegionLag implements DistantHints {
     Set<String> pending = hints.pending().keySet();
     hinted.keySet().retainAll(pending);
     pending.stream().filter(this::isDistant).forEach(this::missed);
-    dropped.forEach(
-        (target, since) -> {
-          dropped.remove(target);
-          RegionHints.nodes(view, target)
-              .forEach(node -> waiting.merge(node, since, RegionLag::earlier));
-        });
+    dropped.forEach((target, since) -> {
+      dropped.remove(target);
+      RegionHints.nodes(view, target)
+          .forEach(node -> waiting.merge(node, since, RegionLag::earlier));
+    });
     move(repairing, waiting, node -> !isReachable(node));
     waiting.keySet().retainAll(view.others(self));
     waiting.keySet().removeIf(node -> !view.get().holdsSlices(node));
@@ -191,13 +189,12 @@ public final class RegionLag implements DistantHints {
   private static void move(
       Map<String, Long> from, Map<String, Long> to, Predicate<String> selected) {
     new TreeMap<>(from)
-        .forEach(
-            (node, since) -> {
-              if (selected.test(node)) {
-                from.remove(node);
-                to.merge(node, since, RegionLag::earlier);
-              }
-            });
+        .forEach((node, since) -> {
+          if (selected.test(node)) {
+            from.remove(node);
+            to.merge(node, since, RegionLag::earlier);
+          }
+        });
   }
 
   private static long earlier(long a, long b) {

@@ -67,12 +67,11 @@ public record SliceArrivals(String self, MembershipView view, Completeness compl
     }
     return new EventualSlices(self, view)
         .shared(receiver).stream()
-            .filter(
-                each -> {
-                  SliceHolders holders = state.holdersOfSlice(each.slice());
-                  return !holders.awaitRowsAt(self)
-                      && (purpose == Purpose.REBUILD || holders.awaitRowsAt(receiver));
-                })
+            .filter(each -> {
+              SliceHolders holders = state.holdersOfSlice(each.slice());
+              return !holders.awaitRowsAt(self)
+                  && (purpose == Purpose.REBUILD || holders.awaitRowsAt(receiver));
+            })
             .toList();
   }
 }

@@ -72,9 +72,8 @@ public record SliceExports(Imports imports) implements SliceSource {
 
   private static ByteString encode(Map<KeyspaceSlice, Long> sizes) {
     ByteBuffer list = ByteBuffer.allocate(LISTED_BYTES * sizes.size());
-    sizes.forEach(
-        (slice, bytes) ->
-            list.putInt(slice.keyspaceIncarnation()).putInt(slice.slice()).putLong(bytes));
+    sizes.forEach((slice, bytes) ->
+        list.putInt(slice.keyspaceIncarnation()).putInt(slice.slice()).putLong(bytes));
     return ByteString.copyFrom(list.flip());
   }
 

@@ -417,14 +417,13 @@ public final class TombstoneGc {
     private void decideOn(Map<Integer, List<Integer>> same)
         throws ReplicaLostException, InterruptedException {
       PurgeDeleted.Builder decision = PurgeDeleted.newBuilder().setThroughMillis(throughMillis);
-      same.forEach(
-          (keyspace, slices) -> {
-            if (scope.isAll(slices)) {
-              decision.addKeyspaceIncarnations(keyspace);
-            } else {
-              decision.addPartialBuilder().setKeyspaceIncarnation(keyspace).addAllSlices(slices);
-            }
-          });
+      same.forEach((keyspace, slices) -> {
+        if (scope.isAll(slices)) {
+          decision.addKeyspaceIncarnations(keyspace);
+        } else {
+          decision.addPartialBuilder().setKeyspaceIncarnation(keyspace).addAllSlices(slices);
+        }
+      });
       // Keep the stamps closed unless the proposal definitely failed.
       closed.keySet().removeAll(same.keySet());
       if (!isDecided(command(decision, state))) {

@@ -41,11 +41,10 @@ public final class CanStopRoute {
     return completedFuture(query)
         .thenApply(this::nodes)
         .thenCompose(check)
-        .handle(
-            (verdict, failure) -> {
-              permits.release();
-              return failure == null ? reply(verdict) : reply(CapstanException.from(failure));
-            });
+        .handle((verdict, failure) -> {
+          permits.release();
+          return failure == null ? reply(verdict) : reply(CapstanException.from(failure));
+        });
   }
 
   private List<String> nodes(String query) {

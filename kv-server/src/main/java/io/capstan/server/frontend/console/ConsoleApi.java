@@ -109,22 +109,20 @@ public final class ConsoleApi {
     List<CompletableFuture<Member>> pending =
         state.nodes().stream().map(node -> fetchStatus(node, request)).toList();
     return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done ->
-                new ClusterAnswers(
-                    state,
-                    self,
-                    pending.stream().map(CompletableFuture::join).toList(),
-                    clock.millis()));
+        .thenApply(done ->
+            new ClusterAnswers(
+                state,
+                self,
+                pending.stream().map(CompletableFuture::join).toList(),
+                clock.millis()));
   }
 
   private CompletableFuture<Member> fetchStatus(Node node, GetNodeStatusRequest request) {
     return status(node.getId(), request)
-        .handle(
-            (answer, failure) ->
-                failure == null
-                    ? new Member(node, Optional.of(answer), "")
-                    : new Member(node, Optional.empty(), String.valueOf(failure.getMessage())))
+        .handle((answer, failure) ->
+            failure == null
+                ? new Member(node, Optional.of(answer), "")
+                : new Member(node, Optional.empty(), String.valueOf(failure.getMessage())))
         .toCompletableFuture();
   }
 

@@ -43,11 +43,10 @@ record NodeReports<T>(SortedMap<String, T> byNode, SortedMap<String, String> mis
     } else {
       return completedFuture(member.id())
           .thenCompose(request)
-          .handle(
-              (response, failure) ->
-                  failure == null
-                      ? byNode.put(member.id(), response)
-                      : missing.put(member.id(), reason(failure)));
+          .handle((response, failure) ->
+              failure == null
+                  ? byNode.put(member.id(), response)
+                  : missing.put(member.id(), reason(failure)));
     }
     return completedFuture(false);
   }

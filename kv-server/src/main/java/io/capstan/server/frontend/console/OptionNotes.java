@@ -57,9 +57,8 @@ final class OptionNotes {
         ORDER.stream()
             .filter(option -> !option.label().isEmpty() && option.appliesTo(keyspace))
             .filter(option -> isNotable(option, definition))
-            .map(
-                option ->
-                    option == HISTORY ? note(keyspace.getHistory()) : note(option, definition))
+            .map(option ->
+                option == HISTORY ? note(keyspace.getHistory()) : note(option, definition))
             .toList();
     json.objects("options", notes, (item, note) -> note.write(item));
   }

@@ -99,13 +99,12 @@ public final class RestrictedApi {
   /** Handles a GET request, or returns empty if the path is unknown. The stage never fails. */
   Optional<CompletionStage<WebResponse>> get(WebRequest request) {
     return Optional.ofNullable(routes.get(request.path()))
-        .map(
-            route ->
-                completedFuture(request)
-                    .thenCompose(it -> route.serve(it, viewerOf(it)))
-                    .thenApplyAsync(fields -> Json.response(200, fields), workers)
-                    .exceptionally(failure -> Errors.of(failure, true))
-                    .thenApply(response -> response.withHeaders(RestApi.INERT)));
+        .map(route ->
+            completedFuture(request)
+                .thenCompose(it -> route.serve(it, viewerOf(it)))
+                .thenApplyAsync(fields -> Json.response(200, fields), workers)
+                .exceptionally(failure -> Errors.of(failure, true))
+                .thenApply(response -> response.withHeaders(RestApi.INERT)));
   }
 
   /** Accepts only tokens, because a browser sends a client certificate for any page that asks. */

@@ -101,11 +101,10 @@ public final class RingApi {
             .thenAccept(status -> statuses.put(id, status))
             .exceptionally(silence -> null)
             .toCompletableFuture();
-    return own.thenCompose(
-            status ->
-                status.getUnreachableList().contains(id)
-                    ? completedFuture(true)
-                    : answered.thenApply(done -> true))
+    return own.thenCompose(status ->
+            status.getUnreachableList().contains(id)
+                ? completedFuture(true)
+                : answered.thenApply(done -> true))
         .toCompletableFuture();
   }
 

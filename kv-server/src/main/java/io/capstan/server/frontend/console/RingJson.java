@@ -74,11 +74,10 @@ record RingJson(String self, ClusterState state, Map<String, GetNodeStatusRespon
 
   private Map<String, ShardStatus> replicasOf(int shard) {
     Map<String, ShardStatus> replicas = new HashMap<>();
-    statuses.forEach(
-        (node, status) ->
-            status.getShardsList().stream()
-                .filter(replica -> replica.getShard() == shard)
-                .forEach(replica -> replicas.put(node, replica)));
+    statuses.forEach((node, status) ->
+        status.getShardsList().stream()
+            .filter(replica -> replica.getShard() == shard)
+            .forEach(replica -> replicas.put(node, replica)));
     return replicas;
   }
 

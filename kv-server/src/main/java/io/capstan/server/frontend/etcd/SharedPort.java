@@ -121,11 +121,8 @@ public final class SharedPort {
             .addStreamTracerFactory(new CallAbort())
             // A fixed window saves the ping with which gRPC probes the bandwidth after a request.
             .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW);
-    tls.ifPresent(
-        layer ->
-            builder
-                .addTransportFilter(layer)
-                .addStreamTracerFactory(new AnonymousCalls(eventLoops)));
+    tls.ifPresent(layer ->
+        builder.addTransportFilter(layer).addStreamTracerFactory(new AnonymousCalls(eventLoops)));
     return NettyServers.serve(
         builder, budget, services, eventLoops, e -> Listener.ETCD.cannotListen(address, e));
   }

@@ -48,13 +48,12 @@ public final class CheckedOperations implements LocalOperations {
     try {
       if (operation.hasTransact()) {
         operation.getTransact().getStepsList().stream()
-            .map(
-                step ->
-                    Need.of(
-                        TransactSteps.writes(step) || operation.getTransact().hasReserve()
-                            ? Role.ROLE_WRITE
-                            : Role.ROLE_READ,
-                        TransactSteps.keyspace(header, step)))
+            .map(step ->
+                Need.of(
+                    TransactSteps.writes(step) || operation.getTransact().hasReserve()
+                        ? Role.ROLE_WRITE
+                        : Role.ROLE_READ,
+                    TransactSteps.keyspace(header, step)))
             .distinct()
             .forEach(need -> access.check(caller, need));
       } else {

@@ -35,12 +35,11 @@ public record ClusterDiscovery(
             : CompletableFuture.completedFuture(cluster.get());
     earlierClients.inspect(request);
     return state
-        .thenApply(
-            known ->
-                describe(self, known, local::leader, local::located).toBuilder()
-                    .clearKeyspaces()
-                    .addAllKeyspaces(known.visibleKeyspaces(mayRead))
-                    .build())
+        .thenApply(known ->
+            describe(self, known, local::leader, local::located).toBuilder()
+                .clearKeyspaces()
+                .addAllKeyspaces(known.visibleKeyspaces(mayRead))
+                .build())
         .thenApply(full -> request.getKnowsEventualTags() ? full : withoutTags(full, request));
   }
 

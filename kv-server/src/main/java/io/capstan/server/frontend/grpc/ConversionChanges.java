@@ -43,11 +43,10 @@ record ConversionChanges(
             (isCopy ? "copy" : "convert") + " keyspace " + name,
             AuditDetails.fields(request),
             command(ConversionChange.newBuilder().setBegin(begin)))
-        .thenApply(
-            begun ->
-                ConvertKeyspaceResponse.newBuilder()
-                    .setConversion(begun.getKeyspace().getConversion())
-                    .build());
+        .thenApply(begun ->
+            ConvertKeyspaceResponse.newBuilder()
+                .setConversion(begun.getKeyspace().getConversion())
+                .build());
   }
 
   CompletionStage<CancelConversionResponse> cancel(Caller caller, CancelConversionRequest request) {

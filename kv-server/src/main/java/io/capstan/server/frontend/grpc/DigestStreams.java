@@ -25,20 +25,19 @@ record DigestStreams(LocalAdministration local, Access access, Executor workers)
     CompletableFuture<Void> ended = new CompletableFuture<>();
     stream.setOnCancelHandler(() -> ended.complete(null));
     Caller caller = Caller.current();
-    workers.execute(
-        () -> {
-          try {
-            access.check(caller, Need.of(Role.ROLE_ADMIN, ""));
-            List<CompletableFuture<ShardDigest>> shards = local.digest(request.getNonce());
-            Futures.onCompletion(
-                ended, (value, thrown) -> shards.forEach(shard -> shard.cancel(false)));
-            stream.onNext(DigestResponse.newBuilder().setArmed(true).build());
-            send(shards, local.slices(), stream, ended);
-          } catch (RuntimeException failure) {
-            stream.onError(GrpcErrors.toStatus(Responses.error(failure)));
-            ended.complete(null);
-          }
-        });
+    workers.execute(() -> {
+      try {
+        access.check(caller, Need.of(Role.ROLE_ADMIN, ""));
+        List<CompletableFuture<ShardDigest>> shards = local.digest(request.getNonce());
+        Futures.onCompletion(
+            ended, (value, thrown) -> shards.forEach(shard -> shard.cancel(false)));
+        stream.onNext(DigestResponse.newBuilder().setArmed(true).build());
+        send(shards, local.slices(), stream, ended);
+      } catch (RuntimeException failure) {
+        stream.onError(GrpcErrors.toStatus(Responses.error(failure)));
+        ended.complete(null);
+      }
+    });
   }
 
   /** Streams the shard digests in order, then the slice digests. Stops at the first failure. */
@@ -56,11 +55,9 @@ record DigestStreams(LocalAdministration local, Access access, Executor workers)
     }
     sent =
         sent.thenCompose(before -> slices)
-            .thenAccept(
-                all ->
-                    all.forEach(
-                        slice ->
-                            answer.onNext(DigestResponse.newBuilder().setSlice(slice).build())));
+            .thenAccept(all ->
+                all.forEach(
+                    slice -> answer.onNext(DigestResponse.newBuilder().setSlice(slice).build())));
     Futures.onCompletion(
         sent,
         (done, failure) -> {

@@ -74,15 +74,14 @@ public final class DropWaits {
       }
     }
     return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () -> {
-              if (!all.stream().allMatch(CompletableFuture::join)) {
-                LOG.warn(
-                    "Discarding the change feeds of {}, although a backup follower has not archived their last changes within {} s",
-                    keyspaces,
-                    LIMIT.toSeconds());
-              }
-            });
+        .thenRun(() -> {
+          if (!all.stream().allMatch(CompletableFuture::join)) {
+            LOG.warn(
+                "Discarding the change feeds of {}, although a backup follower has not archived their last changes within {} s",
+                keyspaces,
+                LIMIT.toSeconds());
+          }
+        });
   }
 
   private CompletableFuture<Boolean> ask(Follower follower, List<String> keyspaces) {

@@ -22,14 +22,11 @@ record IndexChanges(
     MetadataGroup metadata, KeyspaceRollout rollout, IndexSurvey survey, Executor workers) {
   CompletionStage<IndexStatus> create(CreateIndexRequest request) {
     return change(MetadataCommand.newBuilder().setCreateIndex(request).build())
-        .thenCompose(
-            keyspace ->
-                survey
-                    .take(keyspace.getName())
-                    .thenApply(
-                        found ->
-                            found.of(
-                                keyspace, IndexDefinitions.require(keyspace, request.getName()))));
+        .thenCompose(keyspace ->
+            survey
+                .take(keyspace.getName())
+                .thenApply(found ->
+                    found.of(keyspace, IndexDefinitions.require(keyspace, request.getName()))));
   }
 
   CompletionStage<Void> drop(DropIndexRequest request) {

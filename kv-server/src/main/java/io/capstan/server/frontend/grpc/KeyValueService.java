@@ -122,18 +122,17 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
 
   /** Returns the tracer that counts this service's calls. The server must install it. */
   public static CallOutcomes outcomes(ClientMeters clients) {
-    return new CallOutcomes(
-        method -> {
-          if (method.equals(KeyValueGrpc.getPipelineMethod().getFullMethodName())) {
-            return clients.begin(FrontEnd.PIPELINE, Kind.CARRIER);
-          }
-          if (method.equals(KeyValueGrpc.getWatchMethod().getFullMethodName())) {
-            return clients.begin(FrontEnd.GRPC, Kind.LONG_LIVED);
-          }
-          return method.startsWith(KeyValueGrpc.SERVICE_NAME + "/")
-              ? clients.begin(FrontEnd.GRPC, Kind.SHORT)
-              : ClientRequest.UNCOUNTED;
-        });
+    return new CallOutcomes(method -> {
+      if (method.equals(KeyValueGrpc.getPipelineMethod().getFullMethodName())) {
+        return clients.begin(FrontEnd.PIPELINE, Kind.CARRIER);
+      }
+      if (method.equals(KeyValueGrpc.getWatchMethod().getFullMethodName())) {
+        return clients.begin(FrontEnd.GRPC, Kind.LONG_LIVED);
+      }
+      return method.startsWith(KeyValueGrpc.SERVICE_NAME + "/")
+          ? clients.begin(FrontEnd.GRPC, Kind.SHORT)
+          : ClientRequest.UNCOUNTED;
+    });
   }
 
   /** Returns the number of frames that the replay windows of all pipelines have rejected. */
@@ -438,14 +437,13 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       return result;
     }
     Context call = Context.current();
-    return result.thenApply(
-        done -> {
-          ByteString snapshot = done.outcome().getTransact().getSnapshot();
-          if (call.isCancelled() && !snapshot.isEmpty()) {
-            gateway.release(caller, request.header().getKeyspace(), snapshot);
-          }
-          return done;
-        });
+    return result.thenApply(done -> {
+      ByteString snapshot = done.outcome().getTransact().getSnapshot();
+      if (call.isCancelled() && !snapshot.isEmpty()) {
+        gateway.release(caller, request.header().getKeyspace(), snapshot);
+      }
+      return done;
+    });
   }
 
   private static <R> void respond(

@@ -191,12 +191,11 @@ public record KeyspaceChanges(
     MetadataCommand replace = MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
     return metadata
         .latestWith(Feature.KEYSPACE_REPLACEMENT)
-        .thenCompose(
-            state ->
-                state.supports(Feature.FENCED_REPLACEMENT)
-                    ? propose(ReplaceKeyspacesRequest.newBuilder().addReplacements(request).build())
-                        .thenApply(all -> all.get(0))
-                    : metadata.propose(replace).thenApply(MetadataResult::getKeyspace));
+        .thenCompose(state ->
+            state.supports(Feature.FENCED_REPLACEMENT)
+                ? propose(ReplaceKeyspacesRequest.newBuilder().addReplacements(request).build())
+                    .thenApply(all -> all.get(0))
+                : metadata.propose(replace).thenApply(MetadataResult::getKeyspace));
   }
 
   private CompletionStage<List<Keyspace>> propose(ReplaceKeyspacesRequest request) {
@@ -205,11 +204,10 @@ public record KeyspaceChanges(
     return metadata
         .propose(replace)
         .thenApply(MetadataResult::getMetadata)
-        .thenCompose(
-            swapped ->
-                rollout
-                    .finishReplacements(swapped)
-                    .thenApply(done -> opened(new ClusterState(swapped), request)));
+        .thenCompose(swapped ->
+            rollout
+                .finishReplacements(swapped)
+                .thenApply(done -> opened(new ClusterState(swapped), request)));
   }
 
   private static List<Keyspace> opened(ClusterState swapped, ReplaceKeyspacesRequest request) {

@@ -182,14 +182,13 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void copyShard(CopyShardRequest request, StreamObserver<CopyShardResponse> answer) {
-    workers.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  checkCluster(request.getClusterId());
-                  return CompletableFuture.completedFuture(snapshots.apply(request));
-                },
-                answer));
+    workers.execute(() ->
+        Responses.send(
+            () -> {
+              checkCluster(request.getClusterId());
+              return CompletableFuture.completedFuture(snapshots.apply(request));
+            },
+            answer));
   }
 
   @Override
@@ -205,15 +204,14 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void copyMetadata(
       CopyMetadataRequest request, StreamObserver<CopyMetadataResponse> answer) {
-    workers.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  checkCluster(request.getClusterId());
-                  return CompletableFuture.completedFuture(
-                      CopyMetadataResponse.newBuilder().setRecord(metadataReplica.get()).build());
-                },
-                answer));
+    workers.execute(() ->
+        Responses.send(
+            () -> {
+              checkCluster(request.getClusterId());
+              return CompletableFuture.completedFuture(
+                  CopyMetadataResponse.newBuilder().setRecord(metadataReplica.get()).build());
+            },
+            answer));
   }
 
   @Override
@@ -265,21 +263,19 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void join(JoinRequest request, StreamObserver<JoinResponse> answer) {
-    workers.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  checkCluster(request.getClusterId());
-                  Proposals.checkNode(request.getNode());
-                  return metadata
-                      .propose(joinCommand(request))
-                      .thenApply(
-                          done ->
-                              JoinResponse.newBuilder()
-                                  .addAllMembers(done.getMetadata().getNodesList())
-                                  .build());
-                },
-                answer));
+    workers.execute(() ->
+        Responses.send(
+            () -> {
+              checkCluster(request.getClusterId());
+              Proposals.checkNode(request.getNode());
+              return metadata
+                  .propose(joinCommand(request))
+                  .thenApply(done ->
+                      JoinResponse.newBuilder()
+                          .addAllMembers(done.getMetadata().getNodesList())
+                          .build());
+            },
+            answer));
   }
 
   private MetadataCommand joinCommand(JoinRequest request) {
@@ -303,17 +299,15 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> answer) {
-    workers.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  checkCluster(request.getClusterId());
-                  return proposed(request)
-                      .thenApply(
-                          done ->
-                              ProposeResponse.newBuilder().setResult(done.toByteString()).build());
-                },
-                answer));
+    workers.execute(() ->
+        Responses.send(
+            () -> {
+              checkCluster(request.getClusterId());
+              return proposed(request)
+                  .thenApply(
+                      done -> ProposeResponse.newBuilder().setResult(done.toByteString()).build());
+            },
+            answer));
   }
 
   @Override

@@ -182,13 +182,11 @@ final class PipelineItems {
         frame.answer(index, answer);
       }
       done.errors()
-          .forEach(
-              (i, error) -> {
-                var failed =
-                    new OperationResponse(
-                        done.header(), Outcome.newBuilder().setError(error).build());
-                frame.answer(index, answered(item.getPuts().getIds(subpack.get(i)), failed));
-              });
+          .forEach((i, error) -> {
+            var failed =
+                new OperationResponse(done.header(), Outcome.newBuilder().setError(error).build());
+            frame.answer(index, answered(item.getPuts().getIds(subpack.get(i)), failed));
+          });
       if (written + done.errors().size() < subpack.size()) {
         unpack(subpack.filter(done::isDeferred), this::startAlone);
       }

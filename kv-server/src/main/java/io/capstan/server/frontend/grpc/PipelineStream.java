@@ -172,12 +172,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
             items.size() > Subframes.OPERATIONS_MAX
                 ? error.toBuilder().clearMessage().build()
                 : error);
-    Flushes.after(
-        () -> {
-          for (int index = 0; index < items.size(); index++) {
-            frame.answer(index, PackedItems.refused(items.get(index), shortage));
-          }
-        });
+    Flushes.after(() -> {
+      for (int index = 0; index < items.size(); index++) {
+        frame.answer(index, PackedItems.refused(items.get(index), shortage));
+      }
+    });
   }
 
   private void startSubframe(Subframes subframes, long arrivedNanos, long operationBytes) {

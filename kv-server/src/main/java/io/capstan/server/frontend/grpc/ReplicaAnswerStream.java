@@ -207,14 +207,13 @@ final class ReplicaAnswerStream
   }
 
   private void execute(List<ReplicaRequest> requests) {
-    requests.forEach(
-        request -> {
-          if (isRefused(request)) {
-            answer(overloaded(request));
-          } else {
-            start(request);
-          }
-        });
+    requests.forEach(request -> {
+      if (isRefused(request)) {
+        answer(overloaded(request));
+      } else {
+        start(request);
+      }
+    });
   }
 
   private void start(ReplicaRequest request) {

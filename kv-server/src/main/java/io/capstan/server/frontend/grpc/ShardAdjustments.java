@@ -30,12 +30,11 @@ record ShardAdjustments(MetadataGroup metadata, LocalAdministration admin) {
     return metadata
         .latestWith(Feature.VERSION_FLOORS)
         .thenApply(state -> requireKnownShards(request, state))
-        .thenCompose(
-            state ->
-                admin.raiseVersions(
-                    request.getShardsList(),
-                    state.keyspace(request.getKeyspace(), 0),
-                    request.getAbove()))
+        .thenCompose(state ->
+            admin.raiseVersions(
+                request.getShardsList(),
+                state.keyspace(request.getKeyspace(), 0),
+                request.getAbove()))
         .thenApply(ShardAdjustments::adjusted);
   }
 

@@ -79,11 +79,10 @@ public final class TunnelService extends TunnelGrpc.TunnelImplBase implements Au
   String destinationOf(String address) {
     return destinations
         .apply(address)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.EPOCH_STALE,
-                    "no member advertises this address; fetch the cluster view again"));
+        .orElseThrow(() ->
+            CapstanException.of(
+                Failure.EPOCH_STALE,
+                "no member advertises this address; fetch the cluster view again"));
   }
 
   /** Records the caller's address, because the member's audit log shows this node's instead. */

@@ -57,11 +57,10 @@ final class TunnelStream implements StreamObserver<TunnelFrame> {
   }
 
   void start() {
-    eventLoop.execute(
-        () -> {
-          running = true;
-          client.request(1);
-        });
+    eventLoop.execute(() -> {
+      running = true;
+      client.request(1);
+    });
     var unused = eventLoop.schedule(this::endUnlessConnected, CONNECT_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -73,14 +72,13 @@ final class TunnelStream implements StreamObserver<TunnelFrame> {
 
   @Override
   public void onNext(TunnelFrame frame) {
-    execute(
-        () -> {
-          if (socket == null) {
-            resolve(frame.getAddress());
-          } else {
-            after(socket.writeAndFlush(frames.unwrap(frame)), () -> client.request(1));
-          }
-        });
+    execute(() -> {
+      if (socket == null) {
+        resolve(frame.getAddress());
+      } else {
+        after(socket.writeAndFlush(frames.unwrap(frame)), () -> client.request(1));
+      }
+    });
   }
 
   @Override

@@ -30,13 +30,12 @@ record BoundedHeaders(DefaultHttpHeadersFactory factory) implements HttpHeadersF
   public HttpHeaders newHeaders() {
     AtomicInteger fields = new AtomicInteger();
     return factory
-        .withNameValidator(
-            name -> {
-              if (fields.incrementAndGet() > FIELDS_MAX) {
-                throw new TooLongHttpHeaderException("more than " + FIELDS_MAX + " header fields");
-              }
-              factory.getNameValidator().validateName(name);
-            })
+        .withNameValidator(name -> {
+          if (fields.incrementAndGet() > FIELDS_MAX) {
+            throw new TooLongHttpHeaderException("more than " + FIELDS_MAX + " header fields");
+          }
+          factory.getNameValidator().validateName(name);
+        })
         .newHeaders();
   }
 

@@ -31,14 +31,11 @@ public record ServerTls(
     var unused =
         handler
             .handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (handshake.isSuccess() && clientCertificates.isPresent()) {
-                    clientCertificates
-                        .get()
-                        .accept(channel, PeerCertificates.of(engine.getSession()));
-                  }
-                });
+            .addListener(handshake -> {
+              if (handshake.isSuccess() && clientCertificates.isPresent()) {
+                clientCertificates.get().accept(channel, PeerCertificates.of(engine.getSession()));
+              }
+            });
     return handler;
   }
 }

@@ -122,14 +122,13 @@ final class StreamWriter {
     var unused =
         channel
             .writeAndFlush(part)
-            .addListener(
-                written -> {
-                  deadline.cancel(false);
-                  if (written.isSuccess() && !closed) {
-                    runStep(then);
-                  } else {
-                    close(false);
-                  }
-                });
+            .addListener(written -> {
+              deadline.cancel(false);
+              if (written.isSuccess() && !closed) {
+                runStep(then);
+              } else {
+                close(false);
+              }
+            });
   }
 }

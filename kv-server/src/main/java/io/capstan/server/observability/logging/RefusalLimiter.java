@@ -68,12 +68,11 @@ final class RefusalLimiter {
   }
 
   private void writeCounts(String caller, Counts counts) {
-    counts.listed.forEach(
-        (refusal, times) -> {
-          if (times > 1) {
-            write(caller, refusal + repeated(times));
-          }
-        });
+    counts.listed.forEach((refusal, times) -> {
+      if (times > 1) {
+        write(caller, refusal + repeated(times));
+      }
+    });
     if (counts.unlisted > 0) {
       write(caller, "other requests: too many to list" + repeated(counts.unlisted));
     }

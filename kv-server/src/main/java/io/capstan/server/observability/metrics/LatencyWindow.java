@@ -59,17 +59,16 @@ public final class LatencyWindow {
             .setWindowMillis(TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - began));
     Map<String, Keyspace> byName =
         keyspaces.stream().collect(Collectors.toMap(Keyspace::getName, Function.identity()));
-    sums.forEach(
-        (kind, latency) -> {
-          Keyspace keyspace = byName.get(kind.keyspace());
-          if (keyspace != null) {
-            report.addOperations(
-                latency.toBuilder()
-                    .setKeyspace(kind.keyspace())
-                    .setOperation(RequestMeters.labelOf(kind.operation()))
-                    .setLevel(kind.describeLevel(keyspace)));
-          }
-        });
+    sums.forEach((kind, latency) -> {
+      Keyspace keyspace = byName.get(kind.keyspace());
+      if (keyspace != null) {
+        report.addOperations(
+            latency.toBuilder()
+                .setKeyspace(kind.keyspace())
+                .setOperation(RequestMeters.labelOf(kind.operation()))
+                .setLevel(kind.describeLevel(keyspace)));
+      }
+    });
     return report.build();
   }
 

@@ -182,10 +182,9 @@ public final class Metrics implements AutoCloseable {
         multiGauge(gauge),
         () ->
             values.get().entrySet().stream()
-                .<MultiGauge.Row<?>>map(
-                    each ->
-                        MultiGauge.Row.of(
-                            Tags.of("from", own.get(), "to", each.getKey()), each.getValue()))
+                .<MultiGauge.Row<?>>map(each ->
+                    MultiGauge.Row.of(
+                        Tags.of("from", own.get(), "to", each.getKey()), each.getValue()))
                 .toList());
   }
 

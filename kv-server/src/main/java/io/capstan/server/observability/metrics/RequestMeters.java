@@ -87,27 +87,25 @@ final class RequestMeters {
    */
   Map<RequestKind, OperationLatency> latencies(boolean clear) {
     Map<RequestKind, OperationLatency> latencies = new HashMap<>();
-    active.forEach(
-        (kind, series) -> {
-          OperationLatency latency = series.recent().read(clear);
-          if (latency.getRequestsCount() > 0) {
-            latencies.put(kind, latency);
-          } else if (clear) {
-            active.remove(kind);
-          }
-        });
+    active.forEach((kind, series) -> {
+      OperationLatency latency = series.recent().read(clear);
+      if (latency.getRequestsCount() > 0) {
+        latencies.put(kind, latency);
+      } else if (clear) {
+        active.remove(kind);
+      }
+    });
     return latencies;
   }
 
   /** Returns the totals so far, by keyspace. */
   List<RequestTotals> totals() {
     Map<String, RequestTotals.Builder> totals = new TreeMap<>();
-    meters.forEach(
-        (request, counted) ->
-            counted.addTo(
-                totals.computeIfAbsent(
-                    request.keyspaceLabel(),
-                    keyspace -> RequestTotals.newBuilder().setKeyspace(keyspace))));
+    meters.forEach((request, counted) ->
+        counted.addTo(
+            totals.computeIfAbsent(
+                request.keyspaceLabel(),
+                keyspace -> RequestTotals.newBuilder().setKeyspace(keyspace))));
     return totals.values().stream().map(RequestTotals.Builder::build).toList();
   }
 

@@ -47,8 +47,7 @@ public interface Span {
 
   /** Ends this span when the work completes, and only then completes the returned stage. */
   default <T> CompletionStage<T> endWith(CompletionStage<T> work) {
-    return work.whenComplete(
-        (done, thrown) ->
-            end(thrown == null ? "" : CapstanException.from(thrown).failure().name()));
+    return work.whenComplete((done, thrown) ->
+        end(thrown == null ? "" : CapstanException.from(thrown).failure().name()));
   }
 }

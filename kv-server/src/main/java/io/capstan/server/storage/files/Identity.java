@@ -102,11 +102,10 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   private static Map<String, String> fields(String body) {
     Map<String, String> fields = new LinkedHashMap<>();
     body.lines()
-        .forEach(
-            line -> {
-              int equals = Math.max(0, line.indexOf('='));
-              fields.put(line.substring(0, equals), line.substring(equals + 1));
-            });
+        .forEach(line -> {
+          int equals = Math.max(0, line.indexOf('='));
+          fields.put(line.substring(0, equals), line.substring(equals + 1));
+        });
     return fields;
   }
 

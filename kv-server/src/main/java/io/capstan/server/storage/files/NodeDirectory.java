@@ -114,10 +114,9 @@ public final class NodeDirectory implements AutoCloseable {
     byte[] bytes =
         files
             .read(file)
-            .orElseThrow(
-                () ->
-                    new IdentityException(
-                        "The directory " + root + " is not a node's data directory."));
+            .orElseThrow(() ->
+                new IdentityException(
+                    "The directory " + root + " is not a node's data directory."));
     return Identity.parse(bytes).orElseThrow(() -> corruptIdentity(file));
   }
 

@@ -122,11 +122,10 @@ final class EmptyRanges {
   /** Begins a change that can make any key appear, such as the ingestion of files. */
   Write beginBulkChange() {
     Write write = beginWrite();
-    locked(
-        () -> {
-          gaps.clear();
-          bytes = 0;
-        });
+    locked(() -> {
+      gaps.clear();
+      bytes = 0;
+    });
     return write;
   }
 

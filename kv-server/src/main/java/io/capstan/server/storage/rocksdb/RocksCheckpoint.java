@@ -68,9 +68,8 @@ public final class RocksCheckpoint implements AutoCloseable {
 
   /** Returns the first key of each file. */
   public List<byte[]> fileBoundaries() {
-    return store.whileOpen(
-        open ->
-            open.db().getLiveFilesMetaData().stream().map(LiveFileMetaData::smallestKey).toList());
+    return store.whileOpen(open ->
+        open.db().getLiveFilesMetaData().stream().map(LiveFileMetaData::smallestKey).toList());
   }
 
   /**
@@ -78,17 +77,16 @@ public final class RocksCheckpoint implements AutoCloseable {
    * entry.
    */
   public Page read(List<KeyRange> ranges) {
-    return store.whileOpen(
-        open -> {
-          Packer packer = new Packer();
-          for (KeyRange range : ranges) {
-            ByteString next = read(open.db(), range, packer);
-            if (!next.isEmpty()) {
-              return new Page(packer.packed(), next);
-            }
-          }
-          return new Page(packer.packed(), ByteString.EMPTY);
-        });
+    return store.whileOpen(open -> {
+      Packer packer = new Packer();
+      for (KeyRange range : ranges) {
+        ByteString next = read(open.db(), range, packer);
+        if (!next.isEmpty()) {
+          return new Page(packer.packed(), next);
+        }
+      }
+      return new Page(packer.packed(), ByteString.EMPTY);
+    });
   }
 
   private static ByteString read(RocksDB db, KeyRange range, Packer packer)

@@ -89,10 +89,9 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corrup
 
   private boolean overlaps(LiveFileMetaData file) {
     return prefixes.stream()
-        .anyMatch(
-            prefix ->
-                Arrays.compareUnsigned(file.largestKey(), prefix.toBytes()) >= 0
-                    && Arrays.compareUnsigned(file.smallestKey(), prefix.toPrefixEndBytes()) < 0);
+        .anyMatch(prefix ->
+            Arrays.compareUnsigned(file.largestKey(), prefix.toBytes()) >= 0
+                && Arrays.compareUnsigned(file.smallestKey(), prefix.toPrefixEndBytes()) < 0);
   }
 
   private static Optional<String> readError(LiveFileMetaData file) {

@@ -116,29 +116,27 @@ public final class RocksRowStore implements RowStore {
   }
 
   private void write(Batch batch, Consumer<Change> observer) {
-    runWhileOpen(
-        open -> {
-          try (WriteBatch nativeBatch = new WriteBatch();
-              EmptyRanges.Write write = open.emptyRanges().beginWrite()) {
-            Map<ByteString, GarbageEstimate> garbage = new HashMap<>();
-            Consumer<GarbageEstimate> sum =
-                more -> garbage.merge(more.from(), more, GarbageEstimate::plus);
-            for (Shrinkage row : batch.shrinkage()) {
-              sum.accept(GarbageLedger.ofRow(row.key(), row.bytes()));
-            }
-            var totals = new WriteTotals.OfBatch();
-            batch.forEach(
-                change -> {
-                  add(change, nativeBatch, write);
-                  observer.accept(change);
-                  totals.add(change);
-                  RocksSpace.measure(change, open, sum);
-                });
-            open.db().write(open.writeOptions(), nativeBatch);
-            space.record(garbage.values());
-            open.written().add(totals, open.db()::getLatestSequenceNumber);
-          }
+    runWhileOpen(open -> {
+      try (WriteBatch nativeBatch = new WriteBatch();
+          EmptyRanges.Write write = open.emptyRanges().beginWrite()) {
+        Map<ByteString, GarbageEstimate> garbage = new HashMap<>();
+        Consumer<GarbageEstimate> sum =
+            more -> garbage.merge(more.from(), more, GarbageEstimate::plus);
+        for (Shrinkage row : batch.shrinkage()) {
+          sum.accept(GarbageLedger.ofRow(row.key(), row.bytes()));
+        }
+        var totals = new WriteTotals.OfBatch();
+        batch.forEach(change -> {
+          add(change, nativeBatch, write);
+          observer.accept(change);
+          totals.add(change);
+          RocksSpace.measure(change, open, sum);
         });
+        open.db().write(open.writeOptions(), nativeBatch);
+        space.record(garbage.values());
+        open.written().add(totals, open.db()::getLatestSequenceNumber);
+      }
+    });
   }
 
   @Override
@@ -157,12 +155,11 @@ public final class RocksRowStore implements RowStore {
   }
 
   private View view(boolean fillsCache) {
-    return whileOpen(
-        open -> {
-          RocksView view = new RocksView(this, open, fillsCache);
-          views.add(view);
-          return view;
-        });
+    return whileOpen(open -> {
+      RocksView view = new RocksView(this, open, fillsCache);
+      views.add(view);
+      return view;
+    });
   }
 
   @Override
@@ -186,23 +183,21 @@ public final class RocksRowStore implements RowStore {
   }
 
   private long withMemtables(String sizeProperty) {
-    return whileOpen(
-        open ->
-            open.db().getLongProperty(sizeProperty)
-                + open.approximateBytes(
-                    FIRST_KEY, BEHIND_ALL_KEYS, SizeApproximationFlag.INCLUDE_MEMTABLES));
+    return whileOpen(open ->
+        open.db().getLongProperty(sizeProperty)
+            + open.approximateBytes(
+                FIRST_KEY, BEHIND_ALL_KEYS, SizeApproximationFlag.INCLUDE_MEMTABLES));
   }
 
   @Override
   public long diskBytes(List<RowKey> prefixes) {
-    return whileOpen(
-        open -> {
-          long bytes = 0;
-          for (RowKey prefix : prefixes) {
-            bytes += open.approximateBytes(prefix.toBytes(), prefix.toPrefixEndBytes());
-          }
-          return bytes;
-        });
+    return whileOpen(open -> {
+      long bytes = 0;
+      for (RowKey prefix : prefixes) {
+        bytes += open.approximateBytes(prefix.toBytes(), prefix.toPrefixEndBytes());
+      }
+      return bytes;
+    });
   }
 
   @Override
@@ -220,24 +215,22 @@ public final class RocksRowStore implements RowStore {
     Batch removal = new Batch();
     prefixes.forEach(prefix -> removal.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes()));
     write(removal);
-    runWhileOpen(
-        open -> {
-          // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
-          List<String> links = StagedRows.links(staged);
-          new RocksIngestion(open, prefixes, corruptFiles).run(links);
-          space.forget(prefixes);
-          open.makeDurable();
-        });
+    runWhileOpen(open -> {
+      // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
+      List<String> links = StagedRows.links(staged);
+      new RocksIngestion(open, prefixes, corruptFiles).run(links);
+      space.forget(prefixes);
+      open.makeDurable();
+    });
   }
 
   @Override
   public void checkpoint(Path target) {
-    runWhileOpen(
-        open -> {
-          try (Checkpoint checkpoint = Checkpoint.create(open.db())) {
-            checkpoint.createCheckpoint(target.toString());
-          }
-        });
+    runWhileOpen(open -> {
+      try (Checkpoint checkpoint = Checkpoint.create(open.db())) {
+        checkpoint.createCheckpoint(target.toString());
+      }
+    });
   }
 
   /**
@@ -394,18 +387,17 @@ public final class RocksRowStore implements RowStore {
    * RocksDB rejects all writes.
    */
   void runWhileOpen(NativeStep step) {
-    whileOpen(
-        open -> {
-          try {
-            step.run(open);
-            return true;
-          } catch (RocksDBException e) {
-            if (OpenRocks.isUnreadableFile(e)) {
-              hasUnreadableFile = true;
-            }
-            throw e;
-          }
-        });
+    whileOpen(open -> {
+      try {
+        step.run(open);
+        return true;
+      } catch (RocksDBException e) {
+        if (OpenRocks.isUnreadableFile(e)) {
+          hasUnreadableFile = true;
+        }
+        throw e;
+      }
+    });
   }
 
   /** Frees all views and closes the database. Requires the exclusive lock. */

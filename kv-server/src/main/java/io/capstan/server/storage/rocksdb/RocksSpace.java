@@ -106,14 +106,13 @@ final class RocksSpace implements DiskSpace {
 
   @Override
   public SpaceUsage usage(List<KeyRange> ranges) {
-    return store.whileOpen(
-        open -> {
-          SpaceUsage usage = SpaceUsage.NONE;
-          for (KeyRange range : ranges) {
-            usage = usage.plus(usage(open, span(range)));
-          }
-          return usage;
-        });
+    return store.whileOpen(open -> {
+      SpaceUsage usage = SpaceUsage.NONE;
+      for (KeyRange range : ranges) {
+        usage = usage.plus(usage(open, span(range)));
+      }
+      return usage;
+    });
   }
 
   @Override
@@ -252,11 +251,10 @@ final class RocksSpace implements DiskSpace {
   private void deleteObsoleteFiles() {
     if (hasCompacted) {
       hasCompacted = false;
-      store.runWhileOpen(
-          open -> {
-            open.db().disableFileDeletions();
-            open.db().enableFileDeletions(); // scans for obsolete files
-          });
+      store.runWhileOpen(open -> {
+        open.db().disableFileDeletions();
+        open.db().enableFileDeletions(); // scans for obsolete files
+      });
     }
   }
 

@@ -53,11 +53,10 @@ final class RocksStaging implements Staging {
 
   @Override
   public void ingest() {
-    store.runWhileOpen(
-        open -> {
-          open.makeDurable(); // The files bypass the log, and must not overtake its writes.
-          open.ingest(StagedRows.links(directory));
-        });
+    store.runWhileOpen(open -> {
+      open.makeDurable(); // The files bypass the log, and must not overtake its writes.
+      open.ingest(StagedRows.links(directory));
+    });
   }
 
   @Override

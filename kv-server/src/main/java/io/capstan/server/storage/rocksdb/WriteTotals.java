@@ -110,9 +110,8 @@ final class WriteTotals {
 
   /** Adds a batch that has been written. */
   void add(OfBatch batch, LongSupplier sequence) {
-    batch.entriesAndBytes.forEach(
-        (id, sums) ->
-            sections.computeIfAbsent(id, absent -> new Section()).add(sums[0], sums[1], sequence));
+    batch.entriesAndBytes.forEach((id, sums) ->
+        sections.computeIfAbsent(id, absent -> new Section()).add(sums[0], sums[1], sequence));
     if (sections.size() > SECTIONS_MAX) { // Most belong to dropped keyspaces.
       sections.clear();
       beginEra();

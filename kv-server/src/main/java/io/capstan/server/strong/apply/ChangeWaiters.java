@@ -153,12 +153,11 @@ public final class ChangeWaiters {
     state
         .byRange
         .entrySet()
-        .removeIf(
-            waiting -> {
-              ByteString first = changed.ceiling(waiting.getKey().getStart());
-              return first != null
-                  && KeyRanges.contains(waiting.getKey(), first)
-                  && woken.addAll(waiting.getValue());
-            });
+        .removeIf(waiting -> {
+          ByteString first = changed.ceiling(waiting.getKey().getStart());
+          return first != null
+              && KeyRanges.contains(waiting.getKey(), first)
+              && woken.addAll(waiting.getValue());
+        });
   }
 }

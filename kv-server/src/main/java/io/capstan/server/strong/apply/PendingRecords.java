@@ -91,15 +91,14 @@ final class PendingRecords implements Records.Writable {
     for (ByteString prefix : deletedPrefixes) {
       batch.deleteRange(stored.diskKey(prefix), stored.diskKey(KeyRanges.prefixEnd(prefix)));
     }
-    changes.forEach(
-        (key, value) -> {
-          byte[] diskKey = stored.diskKey(UnsafeByteOperations.unsafeWrap(key));
-          if (value.isPresent()) {
-            batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
-          } else {
-            batch.delete(diskKey, deletedBytes.getOrDefault(key, -1));
-          }
-        });
+    changes.forEach((key, value) -> {
+      byte[] diskKey = stored.diskKey(UnsafeByteOperations.unsafeWrap(key));
+      if (value.isPresent()) {
+        batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
+      } else {
+        batch.delete(diskKey, deletedBytes.getOrDefault(key, -1));
+      }
+    });
   }
 
   @Override
@@ -114,11 +113,10 @@ final class PendingRecords implements Records.Writable {
    */
   void addDeferredTo(RowStore.Batch batch, Function<ByteString, byte[]> rowKey) {
     for (Deferred generator : deferred) {
-      batch.generate(
-          out ->
-              generator.writeTo(
-                  new Encoder(stored, out),
-                  key -> out.accept(new RowStore.Change.Delete(rowKey.apply(key)))));
+      batch.generate(out ->
+          generator.writeTo(
+              new Encoder(stored, out),
+              key -> out.accept(new RowStore.Change.Delete(rowKey.apply(key)))));
     }
   }
 

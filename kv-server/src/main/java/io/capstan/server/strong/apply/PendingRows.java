@@ -339,12 +339,11 @@ final class PendingRows implements MutableRows {
   /** Passes the keys of the changed rows and idempotency records to the action. */
   void forEachChanged(Consumer<RowKey> action) {
     effects.keySet().forEach(action);
-    records.forEach(
-        (prefix, pending) -> {
-          if (prefix.kind() == RowKey.Kind.IDEMPOTENCY) {
-            pending.forEachChanged(action);
-          }
-        });
+    records.forEach((prefix, pending) -> {
+      if (prefix.kind() == RowKey.Kind.IDEMPOTENCY) {
+        pending.forEachChanged(action);
+      }
+    });
   }
 
   void addTo(RowStore.Batch batch) {
@@ -354,12 +353,10 @@ final class PendingRows implements MutableRows {
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
     expiries.addTo(batch);
-    records.forEach(
-        (prefix, pending) -> {
-          pending.addTo(batch);
-          pending.addDeferredTo(
-              batch, key -> keys.row(prefix.keyspaceIncarnation(), key).toBytes());
-        });
+    records.forEach((prefix, pending) -> {
+      pending.addTo(batch);
+      pending.addDeferredTo(batch, key -> keys.row(prefix.keyspaceIncarnation(), key).toBytes());
+    });
   }
 
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {

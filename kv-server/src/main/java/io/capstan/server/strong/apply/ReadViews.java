@@ -92,23 +92,21 @@ public final class ReadViews {
   }
 
   private void betweenWrites(Runnable task) {
-    locked(
-        () -> {
-          if (writing) {
-            afterWrite.add(task);
-          } else {
-            task.run();
-          }
-        });
+    locked(() -> {
+      if (writing) {
+        afterWrite.add(task);
+      } else {
+        task.run();
+      }
+    });
   }
 
   void resume(ViewWindow window) {
-    locked(
-        () -> {
-          if (pausing.remove(window)) {
-            resumed.signal();
-          }
-        });
+    locked(() -> {
+      if (pausing.remove(window)) {
+        resumed.signal();
+      }
+    });
   }
 
   void end(ViewWindow window) {
@@ -120,24 +118,22 @@ public final class ReadViews {
    * Runs the write that makes an entry visible. Its changes are computed only if a view needs them.
    */
   void write(Supplier<ViewWindow.Changes> changes, Runnable write) {
-    locked(
-        () -> {
-          awaitResumed();
-          if (!open.isEmpty()) {
-            ViewWindow.Changes entry = changes.get();
-            open.forEach(window -> window.add(entry));
-          }
-          writing = true;
-        });
+    locked(() -> {
+      awaitResumed();
+      if (!open.isEmpty()) {
+        ViewWindow.Changes entry = changes.get();
+        open.forEach(window -> window.add(entry));
+      }
+      writing = true;
+    });
     try {
       write.run();
     } finally {
-      locked(
-          () -> {
-            writing = false;
-            afterWrite.forEach(Runnable::run);
-            afterWrite.clear();
-          });
+      locked(() -> {
+        writing = false;
+        afterWrite.forEach(Runnable::run);
+        afterWrite.clear();
+      });
     }
   }
 

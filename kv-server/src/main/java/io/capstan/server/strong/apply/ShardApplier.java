@@ -288,10 +288,9 @@ public final class ShardApplier implements LogApplier {
 
       AppliedRecords.read(view, keys)
           .map(row -> row.toBuilder().setComplete(nowComplete).build())
-          .ifPresent(
-              row ->
-                  store.write(
-                      new RowStore.Batch().put(appliedKey, RecordCodec.encode(appliedKey, row))));
+          .ifPresent(row ->
+              store.write(
+                  new RowStore.Batch().put(appliedKey, RecordCodec.encode(appliedKey, row))));
     }
   }
 

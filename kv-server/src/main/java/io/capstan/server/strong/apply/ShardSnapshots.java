@@ -148,11 +148,10 @@ public final class ShardSnapshots {
   }
 
   private void end(Predicate<Open> which) {
-    open.forEach(
-        (id, snapshot) -> {
-          if (which.test(snapshot) && open.remove(id, snapshot)) {
-            snapshot.view.close();
-          }
-        });
+    open.forEach((id, snapshot) -> {
+      if (which.test(snapshot) && open.remove(id, snapshot)) {
+        snapshot.view.close();
+      }
+    });
   }
 }

@@ -54,20 +54,16 @@ final class FeedExport {
   void announce(IntConsumer started) {
     source
         .feeds()
-        .forEach(
-            (keyspace, head) -> {
-              long id = head.getConfig().getSettings().getId();
-              FeedCopy known = copies.get(keyspace);
-              if (head.getRunning()
-                  && (known == null || known.getId() != id)
-                  && migrates(keyspace)) {
-                send(keyspace, head, FeedItem.newBuilder());
-                started.accept(keyspace);
-                copies.put(
-                    keyspace,
-                    FeedCopy.newBuilder().setKeyspaceIncarnation(keyspace).setId(id).build());
-              }
-            });
+        .forEach((keyspace, head) -> {
+          long id = head.getConfig().getSettings().getId();
+          FeedCopy known = copies.get(keyspace);
+          if (head.getRunning() && (known == null || known.getId() != id) && migrates(keyspace)) {
+            send(keyspace, head, FeedItem.newBuilder());
+            started.accept(keyspace);
+            copies.put(
+                keyspace, FeedCopy.newBuilder().setKeyspaceIncarnation(keyspace).setId(id).build());
+          }
+        });
   }
 
   /** Exports the changes that the announced feeds have now, and runs a task between their pages. */
@@ -105,9 +101,8 @@ final class FeedExport {
   private void export(int keyspace, FeedHead head, FeedBatch batch) {
     FeedBatch.Builder part = FeedBatch.newBuilder();
     batch.getChangesList().stream()
-        .filter(
-            change ->
-                SliceRanges.contains(items.migration().getSlices(), change.getEvent().getSlice()))
+        .filter(change ->
+            SliceRanges.contains(items.migration().getSlices(), change.getEvent().getSlice()))
         .forEach(part::addChanges);
     if (part.getChangesCount() > 0) {
       send(keyspace, head, FeedItem.newBuilder().setBatch(part));

@@ -80,18 +80,14 @@ record MigratedItems(
       RowKey key, boolean keyspaceMigrates, Function<byte[], byte @Nullable []> values) {
     byte[] diskKey = key.toBytes();
     return IdempotencyTable.idOf(key.rest())
-        .flatMap(
-            id ->
-                Optional.ofNullable(values.apply(diskKey))
-                    .map(value -> RecordCodec.decode(diskKey, value, IdempotencyRecord.parser()))
-                    .filter(found -> keyspaceMigrates || found.getCopy())
-                    .filter(
-                        found ->
-                            !found.hasSlice()
-                                || SliceRanges.contains(migration.getSlices(), found.getSlice()))
-                    .map(
-                        found ->
-                            Item.newBuilder().setKey(id).setIdempotency(found.toByteString())));
+        .flatMap(id ->
+            Optional.ofNullable(values.apply(diskKey))
+                .map(value -> RecordCodec.decode(diskKey, value, IdempotencyRecord.parser()))
+                .filter(found -> keyspaceMigrates || found.getCopy())
+                .filter(found ->
+                    !found.hasSlice()
+                        || SliceRanges.contains(migration.getSlices(), found.getSlice()))
+                .map(found -> Item.newBuilder().setKey(id).setIdempotency(found.toByteString())));
   }
 
   /** Returns the chunks of a stored session, or none if it covers no migrating slice. */

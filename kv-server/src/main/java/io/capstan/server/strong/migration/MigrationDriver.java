@@ -273,12 +273,11 @@ final class MigrationDriver {
     MigrationStep.Builder step = run.step(migration);
     migratingKeyspaces(state)
         .sorted(Comparator.comparing(Keyspace::getIncarnation, Integer::compareUnsigned))
-        .forEach(
-            each ->
-                step.getSweepBuilder()
-                    .addKeyspacesBuilder()
-                    .setIncarnation(each.getIncarnation())
-                    .setHashTags(each.getHashTags()));
+        .forEach(each ->
+            step.getSweepBuilder()
+                .addKeyspacesBuilder()
+                .setIncarnation(each.getIncarnation())
+                .setHashTags(each.getHashTags()));
     Stage sweeping = run.stage();
     while (run.stage() == sweeping) {
       write(step);

@@ -91,12 +91,11 @@ final class RecentChanges implements AutoCloseable {
 
   /** Adds the keys that have changed after a recorded entry. Returns false if some are unknown. */
   synchronized boolean replay(long index, ChangedKeys keys) {
-    changedAfter.forEach(
-        (key, after) -> {
-          if (after >= index) {
-            keys.add(key);
-          }
-        });
+    changedAfter.forEach((key, after) -> {
+      if (after >= index) {
+        keys.add(key);
+      }
+    });
     return index >= knownAfter;
   }
 

@@ -73,13 +73,10 @@ public final class ScanProgress {
             .filter(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each))
             .map(each -> new ShardKeys(cursor.shard()).row(each.getIncarnation(), ByteString.EMPTY))
             .filter(prefix -> Arrays.compareUnsigned(from, prefix.toPrefixEndBytes()) < 0)
-            .map(
-                prefix ->
-                    new KeyRange(
-                        Arrays.compareUnsigned(from, prefix.toBytes()) > 0
-                            ? from
-                            : prefix.toBytes(),
-                        prefix.toPrefixEndBytes()))
+            .map(prefix ->
+                new KeyRange(
+                    Arrays.compareUnsigned(from, prefix.toBytes()) > 0 ? from : prefix.toBytes(),
+                    prefix.toPrefixEndBytes()))
             .toList();
     // For a part of a shard, only the sum is meaningful.
     SpaceUsage usage = rows.get().space().usage(ranges);

@@ -178,13 +178,12 @@ final class SliceExport implements AutoCloseable {
   /** Exports the feeds' changes so far and, between their pages, accumulated changes of rows. */
   void exportFeeds(Runnable betweenPages) {
     feeds.announce(this::exportExpiringRowsAgain);
-    feeds.exportBacklog(
-        () -> {
-          if (changed.size() > WAITING_KEYS_MAX) {
-            exportChanges();
-          }
-          betweenPages.run();
-        });
+    feeds.exportBacklog(() -> {
+      if (changed.size() > WAITING_KEYS_MAX) {
+        exportChanges();
+      }
+      betweenPages.run();
+    });
   }
 
   /** Until the target knew of the feed, it may have deleted rows whose expiry it must report. */

@@ -98,12 +98,11 @@ public final class Handover {
   public static CompletableFuture<Void> resign(
       RaftServer.Division leader, Predicate<String> eligible) {
     return transfer(leader, eligible, node -> 0)
-        .whenComplete(
-            (done, failure) -> {
-              if (leader.getInfo().isLeader()) {
-                stepDown(leader);
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (leader.getInfo().isLeader()) {
+            stepDown(leader);
+          }
+        });
   }
 
   /** Asks a node's replica whether a majority answers it. The result is false after any failure. */
@@ -229,18 +228,17 @@ public final class Handover {
     return replica
         .getRaftServer()
         .transferLeadershipAsync(request)
-        .thenAccept(
-            reply -> {
-              if (reply.isSuccess()) {
-                LOG.info("{} is now the leader of {}", to, group);
-              } else {
-                // Often the successor is shutting down too.
-                LOG.info(
-                    "{} did not take over leadership of {}: {}",
-                    to,
-                    group,
-                    String.valueOf(reply.getException()));
-              }
-            });
+        .thenAccept(reply -> {
+          if (reply.isSuccess()) {
+            LOG.info("{} is now the leader of {}", to, group);
+          } else {
+            // Often the successor is shutting down too.
+            LOG.info(
+                "{} did not take over leadership of {}: {}",
+                to,
+                group,
+                String.valueOf(reply.getException()));
+          }
+        });
   }
 }

@@ -35,14 +35,13 @@ public final class LogLock {
       return false;
     }
     boolean[] result = {false};
-    Flushes.after(
-        () -> {
-          try {
-            result[0] = step.getAsBoolean();
-          } finally {
-            lock.unlock();
-          }
-        });
+    Flushes.after(() -> {
+      try {
+        result[0] = step.getAsBoolean();
+      } finally {
+        lock.unlock();
+      }
+    });
     return result[0];
   }
 

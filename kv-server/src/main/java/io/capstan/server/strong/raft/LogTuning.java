@@ -47,20 +47,18 @@ public final class LogTuning {
     boolean hasChecksum = RatisHook.CHECKSUM.isOn();
     var tuned = new AtomicReference<@Nullable Object>();
     var machine = (RatisStateMachine) division.getStateMachine();
-    machine.beforeEachSync(
-        () -> {
-          Object segment = WRITER_STREAM.get(worker);
-          if (!segment.equals(tuned.getAndSet(segment))) {
-            machine.syncs().segmentOpened();
-            Object buffered = STREAM_BUFFER.get(segment);
-            var file = (FileChannel) BUFFER_FILE.get(buffered);
-            BUFFER_FILE.set(
-                buffered, new SegmentChannel(file, machine.logDisk(), machine::afterSync));
-            if (hasChecksum) {
-              STREAM_CHECKSUM.set(segment, new IntrinsicChecksum());
-            }
-          }
-        });
+    machine.beforeEachSync(() -> {
+      Object segment = WRITER_STREAM.get(worker);
+      if (!segment.equals(tuned.getAndSet(segment))) {
+        machine.syncs().segmentOpened();
+        Object buffered = STREAM_BUFFER.get(segment);
+        var file = (FileChannel) BUFFER_FILE.get(buffered);
+        BUFFER_FILE.set(buffered, new SegmentChannel(file, machine.logDisk(), machine::afterSync));
+        if (hasChecksum) {
+          STREAM_CHECKSUM.set(segment, new IntrinsicChecksum());
+        }
+      }
+    });
   }
 
   private static Object worker(RaftServer.Division division) {

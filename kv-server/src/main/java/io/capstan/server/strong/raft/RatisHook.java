@@ -84,10 +84,9 @@ public enum RatisHook {
   static Optional<String> propertyError() {
     return Optional.ofNullable(System.getProperty(PROPERTY))
         .filter(names -> !isValid(names))
-        .map(
-            names ->
-                "The system property %s is '%s'. Remove it, or give %s or some of %s."
-                    .formatted(PROPERTY, names, ALL, labels(named(ALL))));
+        .map(names ->
+            "The system property %s is '%s'. Remove it, or give %s or some of %s."
+                .formatted(PROPERTY, names, ALL, labels(named(ALL))));
   }
 
   private static boolean isValid(String names) {

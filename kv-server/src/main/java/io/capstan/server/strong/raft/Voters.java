@@ -104,9 +104,8 @@ public final class Voters {
   public boolean haveAnsweredOrTimedOut(Duration period) {
     return leader.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .mapToLong(peer -> peer.getLastRpcElapsedTimeMs())
-        .allMatch(
-            silence ->
-                silence < period.toMillis() || silence >= leader.properties().minRpcTimeoutMs());
+        .allMatch(silence ->
+            silence < period.toMillis() || silence >= leader.properties().minRpcTimeoutMs());
   }
 
   /** Returns true if a peer is known to have committed the leader's current configuration. */
@@ -144,10 +143,9 @@ public final class Voters {
       return leader
           .getRaftServer()
           .setConfigurationAsync(request)
-          .exceptionally(
-              thrown -> {
-                throw failure(thrown);
-              })
+          .exceptionally(thrown -> {
+            throw failure(thrown);
+          })
           .thenAccept(Voters::requireSuccess);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(failure(e));

@@ -46,12 +46,11 @@ public final class FreshnessHandler {
     Flushes.after(
         () -> request.getGroupsList().forEach(group -> indices.add(index(group, request))));
     return CompletableFuture.allOf(indices.toArray(CompletableFuture[]::new))
-        .thenApply(
-            done ->
-                FreshnessResponse.newBuilder()
-                    .setNonce(request.getNonce())
-                    .addAllIndices(indices.stream().map(CompletableFuture::join).toList())
-                    .build());
+        .thenApply(done ->
+            FreshnessResponse.newBuilder()
+                .setNonce(request.getNonce())
+                .addAllIndices(indices.stream().map(CompletableFuture::join).toList())
+                .build());
   }
 
   private CompletableFuture<GroupIndex> index(long lineage, FreshnessRequest request) {
@@ -78,11 +77,10 @@ public final class FreshnessHandler {
     return shard
         .reads()
         .confirmByTerm(runtime.ticker().nanos() + timeout)
-        .thenApply(
-            point -> {
-              group.expediteCommit(request.getFrom(), point.index());
-              return confirmed(point.index(), point.term(), point.replicas());
-            });
+        .thenApply(point -> {
+          group.expediteCommit(request.getFrom(), point.index());
+          return confirmed(point.index(), point.term(), point.replicas());
+        });
   }
 
   private static GroupIndex.Builder confirmed(long index, long term, List<String> replicas) {

@@ -107,20 +107,19 @@ public final class FreshnessProbe implements AutoCloseable {
   private void probe(Collection<StrongShard> replicas) {
     Map<String, List<StrongShard>> byLeader =
         replicas.stream().collect(Collectors.groupingBy(shard -> shard.group().leaderNodeId()));
-    byLeader.forEach(
-        (leader, led) -> {
-          if (leader.equals(nodeId)) {
-            led.forEach(this::confirmSelf);
-          } else if (!leader.isEmpty()) {
-            // Probes of a distant leader overlap, or the bound would include a second round trip.
-            boolean overlaps = PipelinePolicy.isDistant(runtime.roundTrips().nanos(leader));
-            sendProbe(
-                leader,
-                led.stream()
-                    .filter(shard -> overlaps || probesInFlight.add(new Target(leader, shard)))
-                    .toList());
-          }
-        });
+    byLeader.forEach((leader, led) -> {
+      if (leader.equals(nodeId)) {
+        led.forEach(this::confirmSelf);
+      } else if (!leader.isEmpty()) {
+        // Probes of a distant leader overlap, or the bound would include a second round trip.
+        boolean overlaps = PipelinePolicy.isDistant(runtime.roundTrips().nanos(leader));
+        sendProbe(
+            leader,
+            led.stream()
+                .filter(shard -> overlaps || probesInFlight.add(new Target(leader, shard)))
+                .toList());
+      }
+    });
   }
 
   private long deadlineNanos() {
@@ -150,13 +149,12 @@ public final class FreshnessProbe implements AutoCloseable {
             .build();
     peers
         .freshness(leader, request)
-        .whenComplete(
-            (response, failure) -> {
-              led.forEach(shard -> probesInFlight.remove(new Target(leader, shard)));
-              if (response != null && response.getNonce() == request.getNonce()) {
-                onResponse(response, marks::get);
-              }
-            });
+        .whenComplete((response, failure) -> {
+          led.forEach(shard -> probesInFlight.remove(new Target(leader, shard)));
+          if (response != null && response.getNonce() == request.getNonce()) {
+            onResponse(response, marks::get);
+          }
+        });
   }
 
   private void onResponse(FreshnessResponse response, Function<Long, @Nullable Probed> marks) {

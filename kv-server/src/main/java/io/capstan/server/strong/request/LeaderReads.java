@@ -133,11 +133,10 @@ public final class LeaderReads {
     waits.roundBegan();
     round
         .confirmed()
-        .thenAccept(
-            confirmed -> {
-              waits.roundEnded(round.awaited());
-              finishSoon(round, reads, confirmed);
-            });
+        .thenAccept(confirmed -> {
+          waits.roundEnded(round.awaited());
+          finishSoon(round, reads, confirmed);
+        });
   }
 
   /** Finishes in a new task, because a single-voter round completes at once and would recurse. */
@@ -209,16 +208,11 @@ public final class LeaderReads {
   private void awaitApplied(Leadership leadership, List<String> replicas, Read read) {
     group
         .awaitApplied(leadership.committed(), read.deadlineNanos(), read.keyspace())
-        .whenComplete(
-            (applied, failure) ->
-                read.settle(
-                    () ->
-                        point(
-                            applied.index(),
-                            leadership.term(),
-                            replicas,
-                            ReadPoint.Path.TERM_CHECK),
-                    failure));
+        .whenComplete((applied, failure) ->
+            read.settle(
+                () ->
+                    point(applied.index(), leadership.term(), replicas, ReadPoint.Path.TERM_CHECK),
+                failure));
   }
 
   private void throughLog(Read read) {

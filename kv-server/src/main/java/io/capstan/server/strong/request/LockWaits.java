@@ -110,13 +110,12 @@ public final class LockWaits {
     }
     Stages.Interval inLog = stages.begin(log.writeWait());
     return log.write(command, deadlineNanos)
-        .thenCompose(
-            written -> {
-              inLog.end();
-              return written.outcome().getConflict()
-                  ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
-                  : CompletableFuture.completedFuture(written);
-            });
+        .thenCompose(written -> {
+          inLog.end();
+          return written.outcome().getConflict()
+              ? new QueuedWrite(this, log, locks, command, () -> false, deadlineNanos).run()
+              : CompletableFuture.completedFuture(written);
+        });
   }
 
   /** Returns true if a command without a reservation would have to wait for one of its keys. */
@@ -271,12 +270,11 @@ public final class LockWaits {
   public CompletionStage<?> awaitResolved(
       LockQueue locks, Claim claim, long index, long deadlineNanos) {
     return await(locks, claim, locks.resolved(claim, index), waitUntil(deadlineNanos))
-        .thenAccept(
-            passed -> {
-              if (!passed) {
-                throw locked();
-              }
-            });
+        .thenAccept(passed -> {
+          if (!passed) {
+            throw locked();
+          }
+        });
   }
 
   /**
@@ -291,19 +289,17 @@ public final class LockWaits {
     CompletableFuture<?> obstacle = ticket.obstacle();
     if (obstacle != null) {
       return await(ticket.queue(), ticket.claim(), obstacle, untilNanos)
-          .thenCompose(
-              passed ->
-                  passed
-                      ? whenAllowed(ticket, untilNanos, action, repeatable)
-                      : CompletableFuture.completedFuture(Optional.empty()));
+          .thenCompose(passed ->
+              passed
+                  ? whenAllowed(ticket, untilNanos, action, repeatable)
+                  : CompletableFuture.completedFuture(Optional.empty()));
     }
     return CompletableFuture.completedFuture(action)
         .thenCompose(Supplier::get)
-        .thenCompose(
-            result ->
-                ticket.wasOvertaken() && repeatable.test(result)
-                    ? whenAllowed(ticket, untilNanos, action, repeatable)
-                    : CompletableFuture.completedFuture(Optional.of(result)));
+        .thenCompose(result ->
+            ticket.wasOvertaken() && repeatable.test(result)
+                ? whenAllowed(ticket, untilNanos, action, repeatable)
+                : CompletableFuture.completedFuture(Optional.of(result)));
   }
 
   private CompletionStage<Boolean> await(

@@ -54,12 +54,11 @@ final class QueuedWrite {
   CompletionStage<CommandResult> run() {
     waits.reservations().committing(locks, command.getReservation());
     return afterReservations(nextTimeout())
-        .whenComplete(
-            (written, failure) -> {
-              if (!isPrepare && (failure != null || !written.outcome().getConflict())) {
-                waits.reservations().release(locks, command.getReservation());
-              }
-            });
+        .whenComplete((written, failure) -> {
+          if (!isPrepare && (failure != null || !written.outcome().getConflict())) {
+            waits.reservations().release(locks, command.getReservation());
+          }
+        });
   }
 
   private boolean mayWait() {
@@ -91,11 +90,10 @@ final class QueuedWrite {
     return CompletableFuture.completedFuture(ticket)
         .thenComposeAsync(this::writeWhenAllowed, Flushes::after)
         .whenComplete((written, failure) -> ticket.close())
-        .thenCompose(
-            written ->
-                mustEscalate(written) && mayWait()
-                    ? escalate()
-                    : CompletableFuture.completedFuture(written));
+        .thenCompose(written ->
+            mustEscalate(written) && mayWait()
+                ? escalate()
+                : CompletableFuture.completedFuture(written));
   }
 
   private boolean mustEscalate(CommandResult written) {
@@ -116,14 +114,13 @@ final class QueuedWrite {
             nextTimeout(),
             () -> submit(ticket),
             written -> written.outcome().getConflict() && !mustEscalate(written))
-        .thenCompose(
-            written ->
-                written.isEmpty()
-                        && isPrepare
-                        && ticket.wasOvertaken()
-                        && limitNanos - ticker.nanos() > 0
-                    ? writeWhenAllowed(ticket)
-                    : CompletableFuture.completedFuture(written.orElse(LOCKED)));
+        .thenCompose(written ->
+            written.isEmpty()
+                    && isPrepare
+                    && ticket.wasOvertaken()
+                    && limitNanos - ticker.nanos() > 0
+                ? writeWhenAllowed(ticket)
+                : CompletableFuture.completedFuture(written.orElse(LOCKED)));
   }
 
   private CompletionStage<CommandResult> submit(LockQueue.Ticket ticket) {

@@ -176,12 +176,10 @@ public final class WriteBatcher implements AutoCloseable {
       if (batch != null) {
         Thread submitter = Thread.currentThread();
         submit(batch)
-            .whenComplete(
-                (result, failure) -> {
-                  boolean onApplyThread =
-                      failure == null && !submitter.equals(Thread.currentThread());
-                  dispatch(batch, quick && onApplyThread, () -> finish(batch, result, failure));
-                });
+            .whenComplete((result, failure) -> {
+              boolean onApplyThread = failure == null && !submitter.equals(Thread.currentThread());
+              dispatch(batch, quick && onApplyThread, () -> finish(batch, result, failure));
+            });
       }
     } finally {
       submitting.set(false);
@@ -293,11 +291,10 @@ public final class WriteBatcher implements AutoCloseable {
     }
     runtime
         .replies()
-        .execute(
-            () -> {
-              fail(expired.submitted(), unknown(ifSubmitted), List.of());
-              fail(expired.queued(), refused(ifQueued), expired.unfinished());
-            });
+        .execute(() -> {
+          fail(expired.submitted(), unknown(ifSubmitted), List.of());
+          fail(expired.queued(), refused(ifQueued), expired.unfinished());
+        });
   }
 
   /** Fails requests. A write is not refused if it has a duplicate among {@code mayCommit}. */

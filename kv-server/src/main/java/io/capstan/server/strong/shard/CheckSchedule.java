@@ -43,9 +43,8 @@ public final class CheckSchedule {
     try {
       LINE.matcher(new String(files.read(file).orElse(new byte[0]), US_ASCII))
           .results()
-          .forEach(
-              line ->
-                  finishedMillis.put(Integer.valueOf(line.group(1)), Long.valueOf(line.group(2))));
+          .forEach(line ->
+              finishedMillis.put(Integer.valueOf(line.group(1)), Long.valueOf(line.group(2))));
     } catch (IOException e) {
       LOG.warn("Cannot read {}; the next consistency checks may be late", file, e);
     }

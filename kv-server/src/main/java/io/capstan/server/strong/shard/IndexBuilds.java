@@ -60,12 +60,11 @@ final class IndexBuilds {
 
   /** Starts the builds that are not running. Called periodically, which retries failed steps. */
   void resume() {
-    shards.forEach(
-        (id, local) -> {
-          if (!building(local).isEmpty() && mayWrite(local) && running.add(id)) {
-            new Run(id, local).step();
-          }
-        });
+    shards.forEach((id, local) -> {
+      if (!building(local).isEmpty() && mayWrite(local) && running.add(id)) {
+        new Run(id, local).step();
+      }
+    });
   }
 
   /** A build waits while the disk is nearly full, like the writes of clients. */

@@ -122,12 +122,11 @@ public final class LeaderCalls implements ShardCalls {
     ReplicaAnswer.Builder answer = ReplicaAnswer.newBuilder().setId(request.getId());
     return CompletableFuture.completedFuture(request.getShardCommand())
         .thenCompose(command -> execute(command, answer))
-        .handle(
-            (outcome, failure) ->
-                (failure == null
-                        ? answer.setShardOutcome(outcome.toByteString())
-                        : answer.setError(CapstanException.from(failure).error()))
-                    .build());
+        .handle((outcome, failure) ->
+            (failure == null
+                    ? answer.setShardOutcome(outcome.toByteString())
+                    : answer.setError(CapstanException.from(failure).error()))
+                .build());
   }
 
   private CompletionStage<WriteOutcome> execute(
@@ -146,14 +145,13 @@ public final class LeaderCalls implements ShardCalls {
     Stages stages = new Stages(runtime.ticker(), start, !command.hasSnapshot());
     return local
         .call(request.getShard(), command, deadline, stages)
-        .thenApply(
-            outcome -> {
-              long end = runtime.ticker().nanos();
-              if (end - start >= REPORTED_NANOS_MIN) {
-                answer.setStages(RemoteStages.report(stages.breakdown(start, end)));
-              }
-              return outcome;
-            });
+        .thenApply(outcome -> {
+          long end = runtime.ticker().nanos();
+          if (end - start >= REPORTED_NANOS_MIN) {
+            answer.setStages(RemoteStages.report(stages.breakdown(start, end)));
+          }
+          return outcome;
+        });
   }
 
   /** Returns the time that distance adds to a command: the call, an earlier entry and its own. */
@@ -378,11 +376,10 @@ public final class LeaderCalls implements ShardCalls {
       return stages
           .during(
               remote, peers.replicate(node, ReplicaRequest.newBuilder().setShardCommand(request)))
-          .thenApply(
-              answer -> {
-                remote.answered(answer.getStages(), runtime.ticker().nanos() - sentNanos);
-                return parse(answer.getShardOutcome(), WriteOutcome.parser());
-              });
+          .thenApply(answer -> {
+            remote.answered(answer.getStages(), runtime.ticker().nanos() - sentNanos);
+            return parse(answer.getShardOutcome(), WriteOutcome.parser());
+          });
     }
 
     private long millisLeft() {

@@ -116,12 +116,11 @@ public final class LocalShards implements AutoCloseable {
     shards.values().stream()
         .filter(local -> local.replica().shard().getLineage() == lineage)
         .findFirst()
-        .ifPresent(
-            local -> {
-              shards.remove(local.replica().shard().getId());
-              local.log().close();
-              local.marks().close();
-            });
+        .ifPresent(local -> {
+          shards.remove(local.replica().shard().getId());
+          local.log().close();
+          local.marks().close();
+        });
   }
 
   private boolean isOpen(Shard shard) {
@@ -141,10 +140,9 @@ public final class LocalShards implements AutoCloseable {
       Map<GroupSpec, Shard> specs = new LinkedHashMap<>();
       missing.forEach(shard -> specs.put(spec(state, shard), shard));
       Map<GroupSpec, Exception> failures = host.openAll(specs.keySet());
-      specs.forEach(
-          (spec, shard) ->
-              Optional.ofNullable(failures.get(spec))
-                  .ifPresentOrElse(e -> notOpened(shard, e), () -> serve(state, shard)));
+      specs.forEach((spec, shard) ->
+          Optional.ofNullable(failures.get(spec))
+              .ifPresentOrElse(e -> notOpened(shard, e), () -> serve(state, shard)));
     } catch (RuntimeException e) { // For example, the Raft server is restarting.
       missing.forEach(shard -> notOpened(shard, e));
     }

@@ -113,12 +113,11 @@ public final class ReplicaCheck {
     Futures.reportFailure(
         shards
             .compare(shard, runtime.random().nextLong())
-            .thenAccept(
-                written -> {
-                  if (!written) {
-                    schedule.cancel(shard);
-                  }
-                }));
+            .thenAccept(written -> {
+              if (!written) {
+                schedule.cancel(shard);
+              }
+            }));
   }
 
   private void compare(Shard shard, DigestMarks.Compared own) {

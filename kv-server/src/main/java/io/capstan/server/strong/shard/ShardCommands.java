@@ -53,14 +53,13 @@ public final class ShardCommands {
   private static CompletableFuture<ShardDigest> toShardDigest(
       int shard, CompletableFuture<Digest> armed) {
     CompletableFuture<ShardDigest> response =
-        armed.thenApply(
-            digest ->
-                ShardDigest.newBuilder()
-                    .setShard(shard)
-                    .setLogIndex(digest.position().index())
-                    .setRows(digest.rows())
-                    .setSha256(digest.sha256())
-                    .build());
+        armed.thenApply(digest ->
+            ShardDigest.newBuilder()
+                .setShard(shard)
+                .setLogIndex(digest.position().index())
+                .setRows(digest.rows())
+                .setSha256(digest.sha256())
+                .build());
     Futures.onCompletion(response, (digest, failure) -> armed.cancel(false));
     return response;
   }
@@ -109,13 +108,12 @@ public final class ShardCommands {
     Command mark = Command.newBuilder().setMark(Mark.newBuilder().setNonce(nonce)).build();
     List<Integer> led = new ArrayList<>();
     List<CompletableFuture<?>> written = new ArrayList<>();
-    shards.forEach(
-        (id, local) -> {
-          if (local.log().group().leads()) {
-            led.add(id);
-            written.add(local.log().write(mark, deadline()).toCompletableFuture());
-          }
-        });
+    shards.forEach((id, local) -> {
+      if (local.log().group().leads()) {
+        led.add(id);
+        written.add(local.log().write(mark, deadline()).toCompletableFuture());
+      }
+    });
     return CompletableFuture.allOf(written.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> led);
   }
@@ -135,17 +133,16 @@ public final class ShardCommands {
     }
     List<Integer> done = new CopyOnWriteArrayList<>();
     List<CompletableFuture<?>> writes = new ArrayList<>();
-    shards.forEach(
-        (id, local) -> {
-          if (wanted.contains(id) && local.log().group().leads()) {
-            writes.add(
-                local
-                    .log()
-                    .write(command, deadline())
-                    .handle((written, failure) -> failure == null && done.add(id))
-                    .toCompletableFuture());
-          }
-        });
+    shards.forEach((id, local) -> {
+      if (wanted.contains(id) && local.log().group().leads()) {
+        writes.add(
+            local
+                .log()
+                .write(command, deadline())
+                .handle((written, failure) -> failure == null && done.add(id))
+                .toCompletableFuture());
+      }
+    });
     return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
         .thenApply(ended -> done);
   }

@@ -79,10 +79,8 @@ public record ShardExporter(
   /** A shard has no applied record while its rows are being replaced. */
   private static AppliedRecord applied(RowStore.View view, ShardKeys keys) {
     return AppliedRecords.read(view, keys)
-        .orElseThrow(
-            () ->
-                CapstanException.of(
-                    Failure.UNAVAILABLE, "the source node has no data for the shard"));
+        .orElseThrow(() ->
+            CapstanException.of(Failure.UNAVAILABLE, "the source node has no data for the shard"));
   }
 
   @Override

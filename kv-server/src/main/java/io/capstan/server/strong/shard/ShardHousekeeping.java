@@ -54,15 +54,14 @@ public final class ShardHousekeeping {
    * Called periodically, so skipped or failed commands are retried.
    */
   public void replicateKeyspaces(ClusterState state) {
-    shards.forEach(
-        (id, local) -> {
-          if (local.log().group().leads()) {
-            missing(local.applier(), state.metadata())
-                .filter(command -> !local.updating().contains(command.getKeyspaceIncarnation()))
-                .limit(Math.max(0, COMMANDS_MAX - local.updating().size()))
-                .forEach(command -> write(id, local, command));
-          }
-        });
+    shards.forEach((id, local) -> {
+      if (local.log().group().leads()) {
+        missing(local.applier(), state.metadata())
+            .filter(command -> !local.updating().contains(command.getKeyspaceIncarnation()))
+            .limit(Math.max(0, COMMANDS_MAX - local.updating().size()))
+            .forEach(command -> write(id, local, command));
+      }
+    });
     builds.resume();
   }
 
@@ -70,12 +69,11 @@ public final class ShardHousekeeping {
     return Stream.concat(
         metadata.getDroppedList().stream()
             .filter(incarnation -> !applier.hasDropped(incarnation))
-            .map(
-                incarnation ->
-                    Command.newBuilder()
-                        .setKeyspaceIncarnation(incarnation)
-                        .setDropKeyspace(DropKeyspace.getDefaultInstance())
-                        .build()),
+            .map(incarnation ->
+                Command.newBuilder()
+                    .setKeyspaceIncarnation(incarnation)
+                    .setDropKeyspace(DropKeyspace.getDefaultInstance())
+                    .build()),
         metadata.getKeyspacesList().stream()
             .filter(each -> !applier.hasDropped(each.getIncarnation()))
             .flatMap(each -> missingSettings(applier, each).stream()));
@@ -119,14 +117,13 @@ public final class ShardHousekeeping {
    */
   public void tick() {
     long now = runtime.shardClock().millis();
-    shards.forEach(
-        (id, local) -> {
-          if (local.applier().expiryDue(now)
-              && local.log().group().leads()
-              && local.ticking().compareAndSet(false, true)) {
-            tickUntilCaughtUp(local);
-          }
-        });
+    shards.forEach((id, local) -> {
+      if (local.applier().expiryDue(now)
+          && local.log().group().leads()
+          && local.ticking().compareAndSet(false, true)) {
+        tickUntilCaughtUp(local);
+      }
+    });
   }
 
   /** Writes consecutive ticks, because each entry deletes only a limited number of expired rows. */

@@ -88,10 +88,8 @@ public final class ShardRestore {
       Optional<String> from =
           group
               .snapshotSource()
-              .or(
-                  () ->
-                      Optional.of(self)
-                          .filter(unused -> group.isClosed() && host.hasSnapshot(group)))
+              .or(() ->
+                  Optional.of(self).filter(unused -> group.isClosed() && host.hasSnapshot(group)))
               .or(() -> shard.flatMap(fetcher::interruptedRebuild));
       if (from.isEmpty()) {
         continue;
@@ -135,26 +133,23 @@ public final class ShardRestore {
         state.shards().stream()
             .filter(each -> each.getId() == shard && each.getReplicasList().contains(self))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.INVALID_ARGUMENT,
-                        "node %s has no replica of shard %d".formatted(self, shard)));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.INVALID_ARGUMENT,
+                    "node %s has no replica of shard %d".formatted(self, shard)));
     RaftGroup group =
         host.group(placed.getLineage())
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.UNAVAILABLE, "shard " + shard + " is not open on node " + self));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.UNAVAILABLE, "shard " + shard + " is not open on node " + self));
     String leader = group.leaderNodeId();
     String from =
         Stream.concat(Stream.of(leader), placed.getReplicasList().stream())
             .filter(id -> !id.isEmpty() && !id.equals(self))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.UNAVAILABLE, "no other node has a replica of shard " + shard));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.UNAVAILABLE, "no other node has a replica of shard " + shard));
     if (!begin(group, shard, from)) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

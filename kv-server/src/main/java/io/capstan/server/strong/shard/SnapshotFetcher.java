@@ -200,16 +200,15 @@ public final class SnapshotFetcher {
    * space.
    */
   synchronized void expire() {
-    stoppedNanos.forEach(
-        (shard, since) -> {
-          try {
-            if (ticker.nanos() - since > Exports.IDLE_MAX.toNanos() || !imports.diskHasRoom()) {
-              discard(shard);
-            }
-          } catch (IOException | StoreException e) {
-            LOG.warn("Cannot remove an incomplete snapshot of shard {}", shard, e);
-          }
-        });
+    stoppedNanos.forEach((shard, since) -> {
+      try {
+        if (ticker.nanos() - since > Exports.IDLE_MAX.toNanos() || !imports.diskHasRoom()) {
+          discard(shard);
+        }
+      } catch (IOException | StoreException e) {
+        LOG.warn("Cannot remove an incomplete snapshot of shard {}", shard, e);
+      }
+    });
   }
 
   private void discard(int shard) throws IOException {

@@ -48,14 +48,13 @@ public final class StaleDiskCheck {
         responses.add(
             peers
                 .knownEntries(node.getId(), request)
-                .thenAccept(
-                    answer -> {
-                      add(answer, knownIndexes);
-                      if (answer.getDeclaredLost()) {
-                        declaredLost.run();
-                      }
-                      replacedBy.accumulateAndGet(answer.getReplacedByEpoch(), Math::max);
-                    })
+                .thenAccept(answer -> {
+                  add(answer, knownIndexes);
+                  if (answer.getDeclaredLost()) {
+                    declaredLost.run();
+                  }
+                  replacedBy.accumulateAndGet(answer.getReplacedByEpoch(), Math::max);
+                })
                 .exceptionally(failure -> null)
                 .toCompletableFuture());
       }

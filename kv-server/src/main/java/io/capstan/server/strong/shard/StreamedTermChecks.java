@@ -23,11 +23,10 @@ public record StreamedTermChecks(RaftHost raft, MembershipView view, PeerTerms u
     for (Node member : view.members()) {
       if (member.getId().equals(nodeId)) {
         return raft.termCheck(member.getRaftAddress(), request)
-            .exceptionallyCompose(
-                failure ->
-                    failure.getCause() instanceof UnsupportedOperationException
-                        ? unary.termCheck(nodeId, request)
-                        : CompletableFuture.failedStage(failure));
+            .exceptionallyCompose(failure ->
+                failure.getCause() instanceof UnsupportedOperationException
+                    ? unary.termCheck(nodeId, request)
+                    : CompletableFuture.failedStage(failure));
       }
     }
     return CompletableFuture.failedStage(

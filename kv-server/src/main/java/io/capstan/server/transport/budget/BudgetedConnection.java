@@ -127,21 +127,20 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
    * Cancels a call and discards its unsent messages, behind which a status would wait. Thread-safe.
    */
   void reset(Http2Stream stream) {
-    execute(
-        () -> {
-          if (!open.containsKey(stream.id())) {
-            return;
-          }
-          long code = Http2Error.CANCEL.code();
-          try {
-            listener.onRstStreamRead(context, stream.id(), code);
-          } catch (Http2Exception e) {
-            http2.onError(context, false, e);
-          }
-          var unused = http2.resetStream(context, stream.id(), code, context.newPromise());
-          stream.close(); // A client that does not read would delay the frame indefinitely.
-          context.flush();
-        });
+    execute(() -> {
+      if (!open.containsKey(stream.id())) {
+        return;
+      }
+      long code = Http2Error.CANCEL.code();
+      try {
+        listener.onRstStreamRead(context, stream.id(), code);
+      } catch (Http2Exception e) {
+        http2.onError(context, false, e);
+      }
+      var unused = http2.resetStream(context, stream.id(), code, context.newPromise());
+      stream.close(); // A client that does not read would delay the frame indefinitely.
+      context.flush();
+    });
   }
 
   private void execute(Runnable task) {

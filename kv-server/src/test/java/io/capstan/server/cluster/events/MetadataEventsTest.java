@@ -69,16 +69,14 @@ class MetadataEventsTest {
   @Test
   void aSplitFinishesAndAMergeIsCanceled() {
     var upperHalf = Migration.newBuilder().setSlices(SliceRanges.between(128, 256));
-    change(
-        m ->
-            m.setInitialShards(1)
-                .addShards(Shard.newBuilder().setId(1).setLineage(2))
-                .addMigrations(upperHalf.setId(1).setTarget(1)));
-    change(
-        m -> {
-          m.clearMigrations().getShardsBuilder(0).setSlices(128);
-          m.getShardsBuilder(1).setFirstSlice(128).setSlices(128);
-        });
+    change(m ->
+        m.setInitialShards(1)
+            .addShards(Shard.newBuilder().setId(1).setLineage(2))
+            .addMigrations(upperHalf.setId(1).setTarget(1)));
+    change(m -> {
+      m.clearMigrations().getShardsBuilder(0).setSlices(128);
+      m.getShardsBuilder(1).setFirstSlice(128).setSlices(128);
+    });
     change(m -> m.addMigrations(upperHalf.setId(2).setSource(1).setTarget(0)));
     change(ClusterMetadata.Builder::clearMigrations);
     assertEvents(

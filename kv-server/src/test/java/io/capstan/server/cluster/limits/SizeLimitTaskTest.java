@@ -101,13 +101,12 @@ class SizeLimitTaskTest {
     script = (node, space) -> space.getSizesBuilder(0).setBytes(node.equals("n1") ? 5000 : 10);
     assertFalse(measure(0));
     script =
-        script.andThen(
-            (node, space) -> {
-              if (node.equals("n3")) {
-                space.getSizesBuilder(0).setSlices(SliceRanges.between(0, 128));
-                space.addSizesBuilder().setSlices(SliceRanges.between(128, 256)).setBytes(10);
-              }
-            });
+        script.andThen((node, space) -> {
+          if (node.equals("n3")) {
+            space.getSizesBuilder(0).setSlices(SliceRanges.between(0, 128));
+            space.addSizesBuilder().setSlices(SliceRanges.between(128, 256)).setBytes(10);
+          }
+        });
     assertFalse(measure(0));
   }
 

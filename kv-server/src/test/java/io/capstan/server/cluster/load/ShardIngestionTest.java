@@ -97,11 +97,10 @@ class ShardIngestionTest {
     List<String> rows() {
       return entries()
           .filter(entry -> RowKey.Kind.ROW.isKindOf(entry.key()))
-          .map(
-              entry ->
-                  RowKey.parse(entry.key()).rest().toStringUtf8()
-                      + "="
-                      + RowCodec.decode(entry.key(), entry.value()).payload().toStringUtf8())
+          .map(entry ->
+              RowKey.parse(entry.key()).rest().toStringUtf8()
+                  + "="
+                  + RowCodec.decode(entry.key(), entry.value()).payload().toStringUtf8())
           .toList();
     }
 

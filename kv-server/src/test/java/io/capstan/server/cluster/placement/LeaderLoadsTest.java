@@ -156,11 +156,10 @@ class LeaderLoadsTest {
                 .addShards(shard(12, "n1", "n3", "n4"))
                 .build());
     Map<String, HelloResponse> hellos = new HashMap<>();
-    leads.forEach(
-        (node, count) -> {
-          HelloResponse.Builder hello = HelloResponse.newBuilder();
-          hellos.put(node, (count < 0 ? hello : hello.setLeads(count)).build());
-        });
+    leads.forEach((node, count) -> {
+      HelloResponse.Builder hello = HelloResponse.newBuilder();
+      hellos.put(node, (count < 0 ? hello : hello.setLeads(count)).build());
+    });
     return new LeaderLoads("n1", state, led, hellos).next((lineage, node) -> lineage != behind);
   }
 

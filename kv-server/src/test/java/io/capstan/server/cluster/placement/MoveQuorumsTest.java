@@ -191,9 +191,8 @@ class MoveQuorumsTest {
 
   private static List<List<String>> subsets(List<String> nodes) {
     return IntStream.range(0, 1 << nodes.size())
-        .mapToObj(
-            bits ->
-                nodes.stream().filter(node -> ((bits >> nodes.indexOf(node)) & 1) == 1).toList())
+        .mapToObj(bits ->
+            nodes.stream().filter(node -> ((bits >> nodes.indexOf(node)) & 1) == 1).toList())
         .toList();
   }
 }

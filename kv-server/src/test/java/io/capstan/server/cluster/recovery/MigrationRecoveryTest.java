@@ -78,13 +78,11 @@ class MigrationRecoveryTest {
 
   static Stream<Arguments> steps() {
     return Stream.of(Source.values())
-        .flatMap(
-            source ->
-                Stream.of(Target.values())
-                    .flatMap(
-                        target ->
-                            Stream.of(Metadata.values())
-                                .map(metadata -> Arguments.of(source, target, metadata))));
+        .flatMap(source ->
+            Stream.of(Target.values())
+                .flatMap(target ->
+                    Stream.of(Metadata.values())
+                        .map(metadata -> Arguments.of(source, target, metadata))));
   }
 
   @ParameterizedTest

@@ -142,10 +142,9 @@ class ShardPlannerTest {
         seed);
     assertTrue(
         ShardPlanner.plan(before, rebalance(count)).change().getMigrationsList().stream()
-            .allMatch(
-                each ->
-                    SliceRanges.contains(
-                        SliceRanges.of(state.shard(each.getTarget())), each.getSlices())),
+            .allMatch(each ->
+                SliceRanges.contains(
+                    SliceRanges.of(state.shard(each.getTarget())), each.getSlices())),
         seed);
     ShardPlan again = ShardPlanner.plan(state, rebalance(count));
     assertEquals(Optional.empty(), again.moveCommand(), seed);

@@ -265,12 +265,11 @@ class ShardPolicyTest {
             .setDiskFreeBytes(freeBytes);
     state.shards().stream()
         .filter(shard -> shard.getReplicasList().contains(node))
-        .forEach(
-            shard ->
-                status
-                    .addShardsBuilder()
-                    .setShard(shard.getId())
-                    .setUsage(usageOfShard.getOrDefault(shard.getId(), usage)));
+        .forEach(shard ->
+            status
+                .addShardsBuilder()
+                .setShard(shard.getId())
+                .setUsage(usageOfShard.getOrDefault(shard.getId(), usage)));
     return responds
         ? CompletableFuture.completedFuture(status.build())
         : CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "down"));

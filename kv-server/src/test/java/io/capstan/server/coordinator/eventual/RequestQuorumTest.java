@@ -123,13 +123,8 @@ class RequestQuorumTest {
     ClusterMetadata.Builder cluster = ClusterMetadata.newBuilder().setFormat(Feature.LATEST_FORMAT);
     REPLICAS.forEach(id -> cluster.addNodesBuilder().setId(id).setRegion(id.substring(0, 2)));
     List.of("ap", "eu", "us")
-        .forEach(
-            name ->
-                cluster
-                    .addRegionsBuilder()
-                    .setName(name)
-                    .setReplicas(3)
-                    .setFilling(name.equals("ap")));
+        .forEach(name ->
+            cluster.addRegionsBuilder().setName(name).setReplicas(3).setFilling(name.equals("ap")));
     return new ClusterState(cluster.build());
   }
 }

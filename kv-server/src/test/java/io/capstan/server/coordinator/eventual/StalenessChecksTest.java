@@ -78,10 +78,9 @@ class StalenessChecksTest {
       assertEquals(needed.replicas().size(), needed.size());
       return latest
           .map(CompletableFuture::completedFuture)
-          .orElseGet(
-              () ->
-                  CompletableFuture.failedFuture(
-                      CapstanException.of(Failure.UNAVAILABLE, "as scripted")));
+          .orElseGet(() ->
+              CompletableFuture.failedFuture(
+                  CapstanException.of(Failure.UNAVAILABLE, "as scripted")));
     }
 
     @Override

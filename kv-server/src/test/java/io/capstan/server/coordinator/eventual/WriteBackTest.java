@@ -56,12 +56,11 @@ class WriteBackTest {
   void aRowFromBeforeTheGcCutoffIsLeftToTheMove(Kind kind) {
     ReplicaKey key = store(kind);
     move(List.of("n1", "n2"), List.of("n1", "n3"));
-    nodes.change(
-        state ->
-            state
-                .addPurgesBuilder()
-                .setKeyspaceIncarnation(nodes.incarnation())
-                .setThroughMillis(nodes.nowMillis + 1));
+    nodes.change(state ->
+        state
+            .addPurgesBuilder()
+            .setKeyspaceIncarnation(nodes.incarnation())
+            .setThroughMillis(nodes.nowMillis + 1));
 
     read(kind, key, Quorum.QUORUM_MAJORITY, "");
 
@@ -101,9 +100,8 @@ class WriteBackTest {
       nodes.heal();
       return nodes.key(CART.row());
     }
-    nodes.change(
-        state ->
-            state.getKeyspacesBuilderList().forEach(each -> each.setSiblings(kind == Kind.PART)));
+    nodes.change(state ->
+        state.getKeyspacesBuilderList().forEach(each -> each.setSiblings(kind == Kind.PART)));
     ReplicaKey key =
         nodes.key(
             kind == Kind.PLAIN
@@ -116,23 +114,20 @@ class WriteBackTest {
   }
 
   private void placeIn(String... regions) {
-    nodes.change(
-        state -> {
-          for (int i = 0; i < regions.length; i++) {
-            state.getNodesBuilder(i).setRegion(regions[i]);
-          }
-          state.addRegionsBuilder().setName("eu").setReplicas(2);
-          state.addRegionsBuilder().setName("us").setReplicas(1).setFilling(true);
-        });
+    nodes.change(state -> {
+      for (int i = 0; i < regions.length; i++) {
+        state.getNodesBuilder(i).setRegion(regions[i]);
+      }
+      state.addRegionsBuilder().setName("eu").setReplicas(2);
+      state.addRegionsBuilder().setName("us").setReplicas(1).setFilling(true);
+    });
   }
 
   private void move(List<String> from, List<String> to) {
-    nodes.change(
-        state ->
-            state
-                .getSlicesBuilderList()
-                .forEach(
-                    slice -> slice.clearReplicas().addAllReplicas(from).addAllNextReplicas(to)));
+    nodes.change(state ->
+        state
+            .getSlicesBuilderList()
+            .forEach(slice -> slice.clearReplicas().addAllReplicas(from).addAllNextReplicas(to)));
   }
 
   /** Requires the read to find the row, and to report it as settled. */

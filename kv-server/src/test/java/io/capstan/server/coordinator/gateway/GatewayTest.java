@@ -138,19 +138,16 @@ class GatewayTest {
   void theRequestsOfOneTurnWakeOneWorkerAndCompleteOnTheirLoop() {
     var tasks = new AtomicLong();
     Gateway gateway =
-        gateway(
-            task -> {
-              tasks.incrementAndGet();
-              CompletableFuture.runAsync(task, Gateways.TIMER).join();
-            });
+        gateway(task -> {
+          tasks.incrementAndGet();
+          CompletableFuture.runAsync(task, Gateways.TIMER).join();
+        });
     try (var loop = new TestLoop()) {
       var threads =
-          loop.inIteration(
-              () ->
-                  Stream.generate(
-                          () -> execute(gateway, GET).thenApply(done -> Thread.currentThread()))
-                      .limit(5)
-                      .toList());
+          loop.inIteration(() ->
+              Stream.generate(() -> execute(gateway, GET).thenApply(done -> Thread.currentThread()))
+                  .limit(5)
+                  .toList());
       threads.forEach(
           thread -> assertEquals(loop.inIteration(Thread::currentThread), Await.result(thread)));
     }
@@ -260,14 +257,13 @@ class GatewayTest {
     Gateway gateway = gateway(tasks::add);
     for (int round = 0; round < 2; round++) {
       var scans =
-          Stream.generate(
-                  () ->
-                      gateway.scan(
-                          Caller.current(),
-                          header.build(),
-                          Scan.getDefaultInstance(),
-                          false,
-                          Duration.ofSeconds(4)))
+          Stream.generate(() ->
+                  gateway.scan(
+                      Caller.current(),
+                      header.build(),
+                      Scan.getDefaultInstance(),
+                      false,
+                      Duration.ofSeconds(4)))
               .limit(2)
               .toList();
       tasks.remove().run();

@@ -80,12 +80,11 @@ class RelayTest {
     long session = openSession();
     var batch = Operation.newBuilder();
     keys("e")
-        .forEach(
-            key ->
-                batch
-                    .getBatchWriteBuilder()
-                    .addWritesBuilder()
-                    .setIncrement(increment(key).getIncrement()));
+        .forEach(key ->
+            batch
+                .getBatchWriteBuilder()
+                .addWritesBuilder()
+                .setIncrement(increment(key).getIncrement()));
     Outcome first = send(id(session, 1), batch).getOutcome();
 
     reshard(2);

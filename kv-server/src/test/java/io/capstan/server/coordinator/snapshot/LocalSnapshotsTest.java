@@ -152,14 +152,13 @@ class LocalSnapshotsTest {
 
   @Test
   void aStalledWriteDelaysAReadOnlyBrieflyAndLeavesNoView() {
-    store.stallWrites(
-        () -> {
-          var read = read(get(a), get(b));
-          timers.advance(LocalSnapshots.WAIT_MAX);
+    store.stallWrites(() -> {
+      var read = read(get(a), get(b));
+      timers.advance(LocalSnapshots.WAIT_MAX);
 
-          assertEquals(Optional.empty(), values(read));
-          assertEquals(0, store.openViews());
-        });
+      assertEquals(Optional.empty(), values(read));
+      assertEquals(0, store.openViews());
+    });
     put(second, b, "1");
 
     assertEquals(0, store.openViews());
@@ -248,13 +247,12 @@ class LocalSnapshotsTest {
   private String keyIn(int shard, String prefix) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> prefix + i)
-        .filter(
-            key ->
-                state
-                        .layout()
-                        .shardOf(state.served("strong", 0), Commands.text(key).toByteArray())
-                        .getId()
-                    == shard)
+        .filter(key ->
+            state
+                    .layout()
+                    .shardOf(state.served("strong", 0), Commands.text(key).toByteArray())
+                    .getId()
+                == shard)
         .findFirst()
         .orElseThrow();
   }
@@ -296,12 +294,11 @@ class LocalSnapshotsTest {
   private static Optional<List<String>> values(CompletableFuture<Optional<TimedResult>> read) {
     assertTrue(read.isDone());
     return read.join()
-        .map(
-            result ->
-                result.rows().toProto().getResultsList().stream()
-                    .flatMap(LocalSnapshotsTest::values)
-                    .map(ByteString::toStringUtf8)
-                    .toList());
+        .map(result ->
+            result.rows().toProto().getResultsList().stream()
+                .flatMap(LocalSnapshotsTest::values)
+                .map(ByteString::toStringUtf8)
+                .toList());
   }
 
   private static Stream<ByteString> values(StepResult step) {

@@ -28,11 +28,10 @@ class SnapshotPointSearchTest {
     ShardCalls shards =
         (shard, command, deadline) ->
             time.delay(oneWay)
-                .thenApply(
-                    arrived ->
-                        WriteOutcome.newBuilder()
-                            .setSnapshot(reply(shard, command.getSnapshot()))
-                            .build())
+                .thenApply(arrived ->
+                    WriteOutcome.newBuilder()
+                        .setSnapshot(reply(shard, command.getSnapshot()))
+                        .build())
                 .thenCompose(outcome -> time.delay(oneWay).thenApply(returned -> outcome));
     var calls = new ViewCalls(shards, time, time);
     Set<Integer> both = Set.of(0, 1);

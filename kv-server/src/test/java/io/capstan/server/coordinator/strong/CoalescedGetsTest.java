@@ -23,13 +23,12 @@ class CoalescedGetsTest {
   @Test
   void getsOfOneKeyUnderOneIndexShareALookup() {
     write("old");
-    Flushes.after(
-        () -> {
-          assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
-          write("new");
-          assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
-          assertEquals("old", read(1, 4, ReadPoint.Path.LOG));
-        });
+    Flushes.after(() -> {
+      assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
+      write("new");
+      assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
+      assertEquals("old", read(1, 4, ReadPoint.Path.LOG));
+    });
 
     assertEquals(2, gets.coalesced());
   }
@@ -37,37 +36,34 @@ class CoalescedGetsTest {
   @Test
   void aGetAtALaterIndexRepeatsTheLookup() {
     write("old");
-    Flushes.after(
-        () -> {
-          assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
-          write("new");
-          assertEquals("new", read(1, 6, ReadPoint.Path.TERM_CHECK));
-        });
+    Flushes.after(() -> {
+      assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
+      write("new");
+      assertEquals("new", read(1, 6, ReadPoint.Path.TERM_CHECK));
+    });
   }
 
   @Test
   void otherKeyspacesOtherShardsAndWeakerLevelsShareNothing() {
     write("old");
-    Flushes.after(
-        () -> {
-          assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
-          assertNull(read(2, 5, ReadPoint.Path.TERM_CHECK));
-          assertNull(gets.get(rows(1 - shard()), 1, text("k"), at(5, ReadPoint.Path.TERM_CHECK)));
-          write("new");
-          assertEquals("new", read(1, 5, ReadPoint.Path.LOCAL));
-        });
+    Flushes.after(() -> {
+      assertEquals("old", read(1, 5, ReadPoint.Path.TERM_CHECK));
+      assertNull(read(2, 5, ReadPoint.Path.TERM_CHECK));
+      assertNull(gets.get(rows(1 - shard()), 1, text("k"), at(5, ReadPoint.Path.TERM_CHECK)));
+      write("new");
+      assertEquals("new", read(1, 5, ReadPoint.Path.LOCAL));
+    });
 
     assertEquals(0, gets.coalesced());
   }
 
   @Test
   void anAbsentRowIsNotCached() {
-    Flushes.after(
-        () -> {
-          assertNull(read(1, 5, ReadPoint.Path.TERM_CHECK));
-          write("renewed");
-          assertEquals("renewed", read(1, 5, ReadPoint.Path.TERM_CHECK));
-        });
+    Flushes.after(() -> {
+      assertNull(read(1, 5, ReadPoint.Path.TERM_CHECK));
+      write("renewed");
+      assertEquals("renewed", read(1, 5, ReadPoint.Path.TERM_CHECK));
+    });
   }
 
   @Test

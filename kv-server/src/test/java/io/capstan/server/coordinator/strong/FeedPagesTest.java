@@ -459,9 +459,8 @@ class FeedPagesTest {
     var message =
         TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(nonce));
     largeKeys(from, to)
-        .forEach(
-            key ->
-                message.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put(key, "!")));
+        .forEach(key ->
+            message.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put(key, "!")));
     return Command.newBuilder().setTransaction(message.setPrepare(true)).build();
   }
 
@@ -491,9 +490,8 @@ class FeedPagesTest {
 
   private static List<String> previousIn(ChangesResult page) {
     return page.getChangesList().stream()
-        .map(
-            change ->
-                String.join(" ", cause(change), change.getKey().toStringUtf8(), previous(change)))
+        .map(change ->
+            String.join(" ", cause(change), change.getKey().toStringUtf8(), previous(change)))
         .toList();
   }
 
@@ -528,11 +526,10 @@ class FeedPagesTest {
 
   private List<String> drain() {
     return read(0).getChangesList().stream()
-        .map(
-            change ->
-                cause(change)
-                    + " "
-                    + change.getKey().concat(change.getAfter().getValue()).toStringUtf8())
+        .map(change ->
+            cause(change)
+                + " "
+                + change.getKey().concat(change.getAfter().getValue()).toStringUtf8())
         .toList();
   }
 

@@ -368,11 +368,10 @@ class PackedGetsTest {
 
     try (TestLoop loop = new TestLoop()) {
       List<Answer> answers =
-          loop.inIteration(
-              () -> {
-                LoopTasks.current().spend(LoopTasks.BUDGET - 1);
-                return start(strong(), pack(KEYS));
-              });
+          loop.inIteration(() -> {
+            LoopTasks.current().spend(LoopTasks.BUDGET - 1);
+            return start(strong(), pack(KEYS));
+          });
       tasks.remove().run();
       assertEquals(KEYS.size(), served(answers.get(0).subpack().join()));
     }

@@ -234,20 +234,18 @@ class AbandonedIntentsTest extends FaultyNodeFixture {
     assertLocked(() -> node.read(strong, b));
     assertLocked(() -> node.read(once(Level.LEVEL_SESSION).setSession(session), b));
     assertLocked(() -> node.read(once(Level.LEVEL_BOUNDED).setMaxStalenessMillis(100), b));
-    assertLocked(
-        () ->
-            node.data.scan(
-                ScanRequest.newBuilder()
-                    .setHeader(once(Level.LEVEL_SESSION).setSession(session))
-                    .setScan(Scan.newBuilder().setShard(1).setPrefix(b))
-                    .build()));
-    assertLocked(
-        () ->
-            node.data.batchGet(
-                BatchGetRequest.newBuilder()
-                    .setHeader(once(Level.LEVEL_SESSION).setSession(session))
-                    .setBatchGet(BatchGet.newBuilder().addKeys(b))
-                    .build()));
+    assertLocked(() ->
+        node.data.scan(
+            ScanRequest.newBuilder()
+                .setHeader(once(Level.LEVEL_SESSION).setSession(session))
+                .setScan(Scan.newBuilder().setShard(1).setPrefix(b))
+                .build()));
+    assertLocked(() ->
+        node.data.batchGet(
+            BatchGetRequest.newBuilder()
+                .setHeader(once(Level.LEVEL_SESSION).setSession(session))
+                .setBatchGet(BatchGet.newBuilder().addKeys(b))
+                .build()));
     assertEquals(
         "new",
         node.transact(get(a), get(b)).getResults(1).getRow().getValue().toStringUtf8(),
@@ -282,17 +280,14 @@ class AbandonedIntentsTest extends FaultyNodeFixture {
 
   private void assertWritesWait() {
     var once = once(Level.LEVEL_UNSPECIFIED);
-    assertLocked(
-        () ->
-            node.data.put(
-                PutRequest.newBuilder().setHeader(once).setPut(put(c, "").getPut()).build()));
-    assertLocked(
-        () ->
-            node.data.deleteRange(
-                DeleteRangeRequest.newBuilder()
-                    .setHeader(once)
-                    .setDeleteRange(DeleteRange.newBuilder().setShard(1).setPrefix(b))
-                    .build()));
+    assertLocked(() ->
+        node.data.put(PutRequest.newBuilder().setHeader(once).setPut(put(c, "").getPut()).build()));
+    assertLocked(() ->
+        node.data.deleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setHeader(once)
+                .setDeleteRange(DeleteRange.newBuilder().setShard(1).setPrefix(b))
+                .build()));
     assertLocked(() -> node.transact(once, put(node.keyIn(2), ""), absent(b)));
   }
 

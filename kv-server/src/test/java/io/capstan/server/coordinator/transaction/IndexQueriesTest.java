@@ -241,11 +241,10 @@ class IndexQueriesTest extends FaultyNodeFixture {
   void aMatchThatKeepsMovingBetweenShardsIsFoundOnce() {
     List<ByteString> places = new ArrayList<>(List.of(a, b, c));
     write(row(a, 1), row(b, 50), row(c, 50));
-    afterEachReadView(
-        () -> {
-          write(row(places.get(0), 50), row(places.get(1), 1));
-          Collections.rotate(places, -1);
-        });
+    afterEachReadView(() -> {
+      write(row(places.get(0), 50), row(places.get(1), 1));
+      Collections.rotate(places, -1);
+    });
 
     for (int i = 0; i < 3; i++) {
       assertEquals(1, page(STRONG, between(0, 10)).getRowsCount());
@@ -272,11 +271,10 @@ class IndexQueriesTest extends FaultyNodeFixture {
   void writesAndTransactionsOutsideTheRangeNeedNoSecondSnapshot() {
     write(row(a, 1), row(b, 2), row(c, 3));
     node.awaitFinished();
-    afterEachReadView(
-        () -> {
-          write(row(node.keyIn(0), 50), row(node.keyIn(1), 50), row(node.keyIn(2), 50));
-          IntStream.range(0, 3).forEach(shard -> write(row(node.keyIn(shard), 60)));
-        });
+    afterEachReadView(() -> {
+      write(row(node.keyIn(0), 50), row(node.keyIn(1), 50), row(node.keyIn(2), 50));
+      IntStream.range(0, 3).forEach(shard -> write(row(node.keyIn(shard), 60)));
+    });
 
     assertEquals(List.of(a, b, c), keys(page(STRONG, between(0, 10))));
     assertEquals(3, opened.get());

@@ -109,9 +109,8 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   @Test
   void oneBusyShardAndWritesOfOtherRowsNeedNoPause() {
-    afterEachReadView(
-        () ->
-            List.of(c, node.keyIn(0), node.keyIn(1)).forEach(key -> node.transact(put(key, "v"))));
+    afterEachReadView(() ->
+        List.of(c, node.keyIn(0), node.keyIn(1)).forEach(key -> node.transact(put(key, "v"))));
 
     assertEquals(List.of("", "", "v"), values(get(a), get(b), get(c)));
     assertEquals(List.of("v"), values(page(range(), false)));
@@ -140,11 +139,10 @@ class SnapshotReadsTest extends FaultyNodeFixture {
 
   @Test
   void aPivotThatLosesItsTermOpensAnotherView() {
-    afterEachReadView(
-        () -> {
-          node.transact(put(a, "of the next term"));
-          node.readPoints = at -> inTerm(at, at.term() + 1);
-        });
+    afterEachReadView(() -> {
+      node.transact(put(a, "of the next term"));
+      node.readPoints = at -> inTerm(at, at.term() + 1);
+    });
 
     TransactResult read = node.transact(header().setNoForwarding(true), get(a)).getResult();
     assertEquals("of the next term", read.getResults(0).getRow().getValue().toStringUtf8());
@@ -154,11 +152,10 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   void aRowThatKeepsMovingIsFoundOnce() {
     List<ByteString> places = new ArrayList<>(List.of(a, b));
     node.transact(put(a, "token"));
-    afterEachReadView(
-        () -> {
-          node.transact(delete(places.get(0)), put(places.get(1), "token"));
-          Collections.reverse(places);
-        });
+    afterEachReadView(() -> {
+      node.transact(delete(places.get(0)), put(places.get(1), "token"));
+      Collections.reverse(places);
+    });
 
     assertEquals("token", String.join("", values(get(a), get(b))));
     assertEquals(List.of("token"), values(page(range(), false)));
@@ -260,15 +257,14 @@ class SnapshotReadsTest extends FaultyNodeFixture {
     AtomicBoolean stalled = new AtomicBoolean();
     node.calls =
         own ->
-            busy.apply(
-                (shard, command, deadline) -> {
-                  if (command.getSnapshot().getOpen().getPauseMillis() > 0
-                      && shard == 1
-                      && !stalled.getAndSet(true)) {
-                    List.of(a, b, c).forEach(key -> node.transact(add(key, 1)));
-                  }
-                  return own.call(shard, command, deadline);
-                });
+            busy.apply((shard, command, deadline) -> {
+              if (command.getSnapshot().getOpen().getPauseMillis() > 0
+                  && shard == 1
+                  && !stalled.getAndSet(true)) {
+                List.of(a, b, c).forEach(key -> node.transact(add(key, 1)));
+              }
+              return own.call(shard, command, deadline);
+            });
 
     assertEquals(1, Set.copyOf(values(get(a), get(b), get(c))).size());
     assertTrue(stalled.get());
@@ -318,11 +314,8 @@ class SnapshotReadsTest extends FaultyNodeFixture {
   void expiredRowsOfIdleShardsAreAbsent() {
     node.transact(
         Stream.of(a, b)
-            .map(
-                key ->
-                    Step.newBuilder()
-                        .setPut(Put.newBuilder().setKey(key).setTtlMillis(100))
-                        .build())
+            .map(key ->
+                Step.newBuilder().setPut(Put.newBuilder().setKey(key).setTtlMillis(100)).build())
             .toArray(Step[]::new));
     long expiry = System.currentTimeMillis() + 100;
     Await.until("the rows are due", () -> System.currentTimeMillis() > expiry);

@@ -27,11 +27,10 @@ class QuorumRuleTest {
           LOCAL.and(QuorumRule.majority(REPLICAS)));
   private static final List<List<String>> SETS =
       IntStream.range(0, 1 << REPLICAS.size())
-          .mapToObj(
-              bits ->
-                  REPLICAS.stream()
-                      .filter(node -> ((bits >> REPLICAS.indexOf(node)) & 1) == 1)
-                      .toList())
+          .mapToObj(bits ->
+              REPLICAS.stream()
+                  .filter(node -> ((bits >> REPLICAS.indexOf(node)) & 1) == 1)
+                  .toList())
           .toList();
 
   @Test

@@ -179,11 +179,10 @@ class CommitExplorerTest {
     System.out.println(states.size() + " states");
     initial.unsent().stream()
         .filter(Plan::writes)
-        .forEach(
-            plan ->
-                assertTrue(
-                    states.stream().anyMatch(state -> state.committed().contains(plan)),
-                    "a transaction never commits"));
+        .forEach(plan ->
+            assertTrue(
+                states.stream().anyMatch(state -> state.committed().contains(plan)),
+                "a transaction never commits"));
   }
 
   private static Set<CommitModel> explore(CommitModel initial, CommitModel.Rules rules) {

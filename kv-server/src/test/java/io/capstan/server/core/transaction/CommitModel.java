@@ -85,17 +85,16 @@ record CommitModel(
     }
     if (recoveries > 0) {
       unfinished()
-          .forEach(
-              run ->
-                  next.add(
-                      new CommitModel(
-                          shards,
-                          unsent,
-                          plus(runs, new Run(run, Map.of())),
-                          strays,
-                          committed,
-                          faults,
-                          recoveries - 1)));
+          .forEach(run ->
+              next.add(
+                  new CommitModel(
+                      shards,
+                      unsent,
+                      plus(runs, new Run(run, Map.of())),
+                      strays,
+                      committed,
+                      faults,
+                      recoveries - 1)));
     }
     for (Message stray : strays) {
       next.add(
@@ -130,10 +129,9 @@ record CommitModel(
 
   private long committedIntents(int shard) {
     return shards.get(shard).pending().locks().intents().stream()
-        .filter(
-            intent ->
-                commitOf(intent, shard, shards.get(intent.getAttempt().getPrimary()).pending())
-                    .isPresent())
+        .filter(intent ->
+            commitOf(intent, shard, shards.get(intent.getAttempt().getPrimary()).pending())
+                .isPresent())
         .count();
   }
 
@@ -142,10 +140,9 @@ record CommitModel(
     var named =
         CommitRecord.Prepared.newBuilder().setShard(shard).setIndex(intent.getIndex()).build();
     return primary.commits().stream()
-        .filter(
-            commit ->
-                commit.getAttempt().equals(intent.getAttempt())
-                    && commit.getIntentsList().contains(named))
+        .filter(commit ->
+            commit.getAttempt().equals(intent.getAttempt())
+                && commit.getIntentsList().contains(named))
         .findAny();
   }
 

@@ -148,11 +148,10 @@ class ExpiringChecksTest {
       case 4, 5 ->
           validated.keySet().stream()
               .findFirst()
-              .ifPresent(
-                  vote -> {
-                    shard.resolve(vote, random.nextBoolean());
-                    validated.remove(vote);
-                  });
+              .ifPresent(vote -> {
+                shard.resolve(vote, random.nextBoolean());
+                validated.remove(vote);
+              });
       default -> shard.write(withTtl(put(key, ""), 1 + random.nextInt(30)));
     }
   }

@@ -51,13 +51,11 @@ class ReservationQueueTest {
   private boolean add(String name, String keys, long age) {
     Map<Claim.Key, Claim.Mode> modes = new HashMap<>();
     keys.chars()
-        .forEach(
-            letter ->
-                modes.put(
-                    new Claim.Key(
-                        1,
-                        ByteString.copyFromUtf8(Character.toString(Character.toLowerCase(letter)))),
-                    Character.isUpperCase(letter) ? Claim.Mode.EXCLUSIVE : Claim.Mode.SHARED));
+        .forEach(letter ->
+            modes.put(
+                new Claim.Key(
+                    1, ByteString.copyFromUtf8(Character.toString(Character.toLowerCase(letter)))),
+                Character.isUpperCase(letter) ? Claim.Mode.EXCLUSIVE : Claim.Mode.SHARED));
     return queue.add(name, new Claim(modes, List.of()), 0, age);
   }
 }

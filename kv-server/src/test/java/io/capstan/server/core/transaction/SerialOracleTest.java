@@ -303,18 +303,17 @@ class SerialOracleTest {
     }
 
     private void checkVersions(String view) {
-      snapshot.forEach(
-          (key, row) -> {
-            long version = ((LogVersion) row.version()).number();
-            assertEquals(
-                valueOfVersion.computeIfAbsent(key + version, unused -> row.payload()),
-                row.payload(),
-                "a version has two values");
-            assertEquals(
-                version,
-                latestVersion.merge(view + key, version, Math::max),
-                "a version has decreased");
-          });
+      snapshot.forEach((key, row) -> {
+        long version = ((LogVersion) row.version()).number();
+        assertEquals(
+            valueOfVersion.computeIfAbsent(key + version, unused -> row.payload()),
+            row.payload(),
+            "a version has two values");
+        assertEquals(
+            version,
+            latestVersion.merge(view + key, version, Math::max),
+            "a version has decreased");
+      });
     }
 
     private static <T> SortedMap<String, T> in(SortedMap<String, T> rows, int shard) {

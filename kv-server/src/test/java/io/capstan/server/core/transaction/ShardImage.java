@@ -73,10 +73,9 @@ final class ShardImage {
       for (RowKey prefix : ShardContents.prefixes(view, Replica.KEYS)) {
         if (prefix.kind() != RowKey.Kind.APPLIED) {
           view.entries(prefix, new PageLimit(100, 1 << 20))
-              .forEach(
-                  row ->
-                      contents.add(
-                          ByteString.copyFrom(row.key()).concat(ByteString.copyFrom(row.value()))));
+              .forEach(row ->
+                  contents.add(
+                      ByteString.copyFrom(row.key()).concat(ByteString.copyFrom(row.value()))));
         }
       }
     }

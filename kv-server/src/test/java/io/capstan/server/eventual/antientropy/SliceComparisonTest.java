@@ -56,11 +56,10 @@ class SliceComparisonTest {
             bytes.addAndGet(request.build().getSerializedSize());
             return answering
                 .answer(request.build())
-                .thenApply(
-                    answer -> {
-                      bytes.addAndGet(answer.getSerializedSize());
-                      return answer;
-                    });
+                .thenApply(answer -> {
+                  bytes.addAndGet(answer.getSerializedSize());
+                  return answer;
+                });
           },
           Ticker.system());
   private final SplittableRandom random = new SplittableRandom(1);

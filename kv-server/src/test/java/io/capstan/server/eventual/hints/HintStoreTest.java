@@ -329,11 +329,10 @@ class HintStoreTest {
     List<CompletionStage<Stored>> local = new ArrayList<>();
 
     // The writer starts only after the series, so everything queues up.
-    Flushes.after(
-        () -> {
-          IntStream.range(0, 20).forEach(i -> hints.keep("region us", key("key " + i), large));
-          local.add(writer.store(key("local").toBytes(), large, Duration.ZERO));
-        });
+    Flushes.after(() -> {
+      IntStream.range(0, 20).forEach(i -> hints.keep("region us", key("key " + i), large));
+      local.add(writer.store(key("local").toBytes(), large, Duration.ZERO));
+    });
 
     assertFalse(Await.result(local.get(0)).superseded());
     assertEquals(18, dropped.size());

@@ -67,43 +67,41 @@ class ReadCostTest {
 
   @Test
   void purgingAndExpiryReadOnlyTheRowsThatAreDue() throws Exception {
-    assertIndependentOfSize(
-        rows -> {
-          try (IndexedReplica replica = replica(rows, SLICES, 100_000)) {
-            replica.put(0, 500, SLICES, Row.tombstone(stamp(10)));
-            replica.put(500, 600, SLICES, value(10, 30));
-            replica.store.takeBytes();
-            Purge purge = replica.collect(SLICES, 20, 60_000);
-            assertEquals(500, purge.removedRows());
-            assertEquals(100, purge.deletedRows());
-            return replica.store.takeBytes();
-          }
-        });
+    assertIndependentOfSize(rows -> {
+      try (IndexedReplica replica = replica(rows, SLICES, 100_000)) {
+        replica.put(0, 500, SLICES, Row.tombstone(stamp(10)));
+        replica.put(500, 600, SLICES, value(10, 30));
+        replica.store.takeBytes();
+        Purge purge = replica.collect(SLICES, 20, 60_000);
+        assertEquals(500, purge.removedRows());
+        assertEquals(100, purge.deletedRows());
+        return replica.store.takeBytes();
+      }
+    });
   }
 
   @Test
   void theGcProofAndRepairReadOnlyTheLeavesThatDiffer() throws Exception {
-    assertIndependentOfSize(
-        rows -> {
-          try (IndexedReplica here = replica(rows, SLICES, 0);
-              IndexedReplica there = replica(rows, SLICES, 0)) {
-            here.put(0, 100, SLICES, value(50, 0));
-            here.store.takeBytes();
-            PurgeCheck check = new PurgeCheck(TIMEOUT, Randoms.seeded(1), bytes -> true);
-            int repaired = 0;
-            for (int slice = 0; slice < SLICES; slice++) {
-              assertFalse(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
-              repaired +=
-                  new SliceComparison(here.local, there.local, TIMEOUT).compare(KEYSPACE, slice);
-            }
-            assertEquals(100, repaired);
-            here.put(0, 100, SLICES, value(70, 0));
-            for (int slice = 0; slice < SLICES; slice++) {
-              assertTrue(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
-            }
-            return here.store.takeBytes();
-          }
-        });
+    assertIndependentOfSize(rows -> {
+      try (IndexedReplica here = replica(rows, SLICES, 0);
+          IndexedReplica there = replica(rows, SLICES, 0)) {
+        here.put(0, 100, SLICES, value(50, 0));
+        here.store.takeBytes();
+        PurgeCheck check = new PurgeCheck(TIMEOUT, Randoms.seeded(1), bytes -> true);
+        int repaired = 0;
+        for (int slice = 0; slice < SLICES; slice++) {
+          assertFalse(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
+          repaired +=
+              new SliceComparison(here.local, there.local, TIMEOUT).compare(KEYSPACE, slice);
+        }
+        assertEquals(100, repaired);
+        here.put(0, 100, SLICES, value(70, 0));
+        for (int slice = 0; slice < SLICES; slice++) {
+          assertTrue(check.areSame(KEYSPACE, slice, List.of(here.local, there.local), 60));
+        }
+        return here.store.takeBytes();
+      }
+    });
   }
 
   @Test

@@ -61,16 +61,15 @@ class CleanRestartTest {
 
   private static void awaitConfirmedRead(ThreeNodes nodes) {
     var get = GetRequest.newBuilder().setHeader(ALL).setGet(Get.newBuilder().setKey(KEY)).build();
-    awaitResponse(
-        () -> {
-          assertEquals(KEY, nodes.data(1).get(get).getResult().getValue());
-          return nodes
-              .node(1)
-              .page("/metrics")
-              .body()
-              .lines()
-              .anyMatch(line -> line.matches("capstan_eventual_reads_confirmed_total\\S* [1-9].*"));
-        });
+    awaitResponse(() -> {
+      assertEquals(KEY, nodes.data(1).get(get).getResult().getValue());
+      return nodes
+          .node(1)
+          .page("/metrics")
+          .body()
+          .lines()
+          .anyMatch(line -> line.matches("capstan_eventual_reads_confirmed_total\\S* [1-9].*"));
+    });
   }
 
   private static void awaitResponse(BooleanSupplier call) {

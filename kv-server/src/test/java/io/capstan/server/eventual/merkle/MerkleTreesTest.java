@@ -104,11 +104,10 @@ class MerkleTreesTest {
     AtomicLong charged = new AtomicLong();
     writer
         .trees()
-        .setBudget(
-            bytes -> {
-              charged.addAndGet(bytes);
-              write(200, 10);
-            });
+        .setBudget(bytes -> {
+          charged.addAndGet(bytes);
+          write(200, 10);
+        });
     SliceSum built = writer.trees().of(SLICE).total();
     assertTrue(charged.get() > 0);
     assertEquals(onDisk(), built);

@@ -173,9 +173,8 @@ class QuorumOperationsTest {
                 new RoundTrips(),
                 incarnation -> false)) {
       var read =
-          loop.inIteration(
-              () ->
-                  reads.readAgreed(List.of(KEY), QuorumRule.of(NODES, needed), DEADLINE.toNanos()));
+          loop.inIteration(() ->
+              reads.readAgreed(List.of(KEY), QuorumRule.of(NODES, needed), DEADLINE.toNanos()));
       assertEquals(
           Set.copyOf(NODES.subList(1, 1 + needed)),
           Await.result(after(HEDGE_AFTER, read)).answered());

@@ -17,11 +17,10 @@ class AntiEntropyTrafficTest {
     ReplicaAnswer answer = ReplicaAnswer.newBuilder().setId(1_000).build();
     var answered =
         bytes
-            .counting(
-                sent -> {
-                  assertEquals(request.build(), sent.build());
-                  return CompletableFuture.completedFuture(answer);
-                })
+            .counting(sent -> {
+              assertEquals(request.build(), sent.build());
+              return CompletableFuture.completedFuture(answer);
+            })
             .apply(request);
     assertEquals(answer, answered.toCompletableFuture().join());
     assertEquals(request.build().getSerializedSize() + answer.getSerializedSize(), bytes.total());

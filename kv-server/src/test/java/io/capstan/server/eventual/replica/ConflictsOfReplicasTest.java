@@ -99,11 +99,10 @@ class ConflictsOfReplicasTest {
     void read(ReplicaKey key) {
       row(key)
           .map(LastWriteWins::stamp)
-          .ifPresent(
-              version -> {
-                seen.put(key, version);
-                stamper.seen(version);
-              });
+          .ifPresent(version -> {
+            seen.put(key, version);
+            stamper.seen(version);
+          });
     }
 
     /** Returns the versions of the journaled values, without tombstones. */

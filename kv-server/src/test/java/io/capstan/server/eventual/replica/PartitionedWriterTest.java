@@ -205,9 +205,8 @@ class PartitionedWriterTest {
     disk.gets.set(0);
 
     // Hints bypass the row cache.
-    Flushes.after(
-        () ->
-            IntStream.range(0, 100).forEach(i -> Futures.reportFailure(put(hint(i), 1, AT_ONCE))));
+    Flushes.after(() ->
+        IntStream.range(0, 100).forEach(i -> Futures.reportFailure(put(hint(i), 1, AT_ONCE))));
     Await.result(writer.flush());
 
     assertEquals(100, disk.gets.get());

@@ -64,15 +64,14 @@ class ReadAheadTest {
   private ReadAhead.Fetched fetch(int rows, Executor readers) {
     List<Task> batch =
         IntStream.range(0, rows)
-            .mapToObj(
-                i ->
-                    new Task(
-                        new DiskKey(("k" + i % 100).getBytes(UTF_8)),
-                        null,
-                        null,
-                        Source.WRITE,
-                        Duration.ZERO,
-                        new CompletableFuture<>()))
+            .mapToObj(i ->
+                new Task(
+                    new DiskKey(("k" + i % 100).getBytes(UTF_8)),
+                    null,
+                    null,
+                    Source.WRITE,
+                    Duration.ZERO,
+                    new CompletableFuture<>()))
             .toList();
     return new ReadAhead(new SlowStore(), task -> null, () -> nowNanos, readers).fetch(batch);
   }

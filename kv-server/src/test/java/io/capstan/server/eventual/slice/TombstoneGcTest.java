@@ -147,13 +147,12 @@ class TombstoneGcTest {
     return new ReplicaRequests(
             replica, (keyspace, slice, epoch) -> {}, Tracing.OFF, replica.purgeParticipant())
         .answer(request.build())
-        .thenApply(
-            answer -> {
-              if (answer.hasError()) {
-                throw CapstanException.from(answer.getError());
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (answer.hasError()) {
+            throw CapstanException.from(answer.getError());
+          }
+          return answer;
+        });
   }
 
   private List<Long> decidedMillis() {
@@ -282,16 +281,15 @@ class TombstoneGcTest {
   /** Stores more than two batches of expired values, which only n1 has replaced with marks. */
   private void markOnOneReplica() {
     Row value = new Row(0, 95, new Stamp(HybridTime.ofMillis(90), 0, 0, 0), ByteString.EMPTY);
-    replicas.forEach(
-        (node, replica) -> {
-          RowStore.Batch batch = new RowStore.Batch();
-          for (int n = 0; n < 21_000; n++) {
-            byte[] key = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("" + n)).toBytes();
-            batch.put(key, RowCodec.encode(key, node.equals("n1") ? ExpiryMark.of(value) : value));
-          }
-          replica.writer().trees().remove(slice -> true, () -> replica.store.write(batch));
-          var unused = Await.result(replica.sum(KEYSPACE, 0));
-        });
+    replicas.forEach((node, replica) -> {
+      RowStore.Batch batch = new RowStore.Batch();
+      for (int n = 0; n < 21_000; n++) {
+        byte[] key = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("" + n)).toBytes();
+        batch.put(key, RowCodec.encode(key, node.equals("n1") ? ExpiryMark.of(value) : value));
+      }
+      replica.writer().trees().remove(slice -> true, () -> replica.store.write(batch));
+      var unused = Await.result(replica.sum(KEYSPACE, 0));
+    });
   }
 
   @Test

@@ -27,13 +27,11 @@ class CanStopRouteTest {
   @Test
   void onlyYesHasASuccessfulStatus() {
     Map.of(Answer.NO, 503, Answer.UNKNOWN, 503, Answer.UNAVOIDABLE, 409)
-        .forEach(
-            (answer, status) -> {
-              var verdict =
-                  new StopVerdict(List.of("n1"), List.of(new Risk("shard 0", answer, "")));
-              var route = new CanStopRoute("n1", nodes -> completedFuture(verdict));
-              assertEquals(status, get(route, "").status());
-            });
+        .forEach((answer, status) -> {
+          var verdict = new StopVerdict(List.of("n1"), List.of(new Risk("shard 0", answer, "")));
+          var route = new CanStopRoute("n1", nodes -> completedFuture(verdict));
+          assertEquals(status, get(route, "").status());
+        });
   }
 
   @Test

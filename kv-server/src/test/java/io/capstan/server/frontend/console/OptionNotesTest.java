@@ -35,12 +35,11 @@ class OptionNotesTest {
         expected,
         JsonParser.parseString(json).getAsJsonObject().getAsJsonArray("options").asList().stream()
             .map(JsonElement::getAsJsonObject)
-            .map(
-                note ->
-                    note.get("label")
-                        .getAsString()
-                        .formatted(
-                            note.get("type").getAsString() + ":" + note.get("value").getAsString()))
+            .map(note ->
+                note.get("label")
+                    .getAsString()
+                    .formatted(
+                        note.get("type").getAsString() + ":" + note.get("value").getAsString()))
             .collect(joining(", ")));
   }
 }

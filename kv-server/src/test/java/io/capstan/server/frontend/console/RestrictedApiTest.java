@@ -132,11 +132,10 @@ class RestrictedApiTest {
       all.append(response.body().toStringUtf8());
     }
     return Stream.concat(KEYS.stream(), TEXTS.stream())
-        .filter(
-            secret ->
-                all.indexOf(secret) >= 0
-                    || all.indexOf(Base64.getEncoder().encodeToString(bytes(secret).toByteArray()))
-                        >= 0)
+        .filter(secret ->
+            all.indexOf(secret) >= 0
+                || all.indexOf(Base64.getEncoder().encodeToString(bytes(secret).toByteArray()))
+                    >= 0)
         .toList();
   }
 

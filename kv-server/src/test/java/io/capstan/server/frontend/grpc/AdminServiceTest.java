@@ -420,9 +420,8 @@ class AdminServiceTest {
     view.advance(ClusterMetadata.newBuilder().setEpoch(1).addUsers(user.record()).build());
     var observer = new RecordingObserver<SetLeaderRegionsResponse>();
     user.context()
-        .run(
-            () ->
-                service().setLeaderRegions(SetLeaderRegionsRequest.getDefaultInstance(), observer));
+        .run(() ->
+            service().setLeaderRegions(SetLeaderRegionsRequest.getDefaultInstance(), observer));
     while (!work.isEmpty()) {
       runWork();
     }

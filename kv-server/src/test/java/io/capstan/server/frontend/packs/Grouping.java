@@ -35,11 +35,10 @@ enum Grouping {
             .add(item);
       }
     }
-    packs.forEach(
-        (kind, members) ->
-            items.add(
-                random.nextInt(items.size() + 1),
-                kind.operation() == Operation.KindCase.GET ? gets(members) : puts(kind, members)));
+    packs.forEach((kind, members) ->
+        items.add(
+            random.nextInt(items.size() + 1),
+            kind.operation() == Operation.KindCase.GET ? gets(members) : puts(kind, members)));
     return items;
   }
 
@@ -65,10 +64,8 @@ enum Grouping {
       headers.forEach(each -> gets.addSessions(each.getSession()));
     }
     if (headers.stream()
-        .anyMatch(
-            each ->
-                each.getShard() != shared.getShard()
-                    || !each.getSlices().equals(shared.getSlices()))) {
+        .anyMatch(each ->
+            each.getShard() != shared.getShard() || !each.getSlices().equals(shared.getSlices()))) {
       shared.clearShard().clearSlices();
       headers.forEach(each -> gets.addShards(each.getShard()));
     }

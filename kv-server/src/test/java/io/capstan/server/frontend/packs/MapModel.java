@@ -116,9 +116,8 @@ final class MapModel {
     return byValue.values().stream()
         .filter(each -> each.write.key().equals(read.key()) && each.unrefusedAttempts > 0)
         .filter(each -> each.write.put().getTtlMillis() == SHORT_TTL_MILLIS)
-        .anyMatch(
-            each ->
-                each.version.isEmpty() || VERSION_ORDER.compare(each.version, read.floor()) >= 0);
+        .anyMatch(each ->
+            each.version.isEmpty() || VERSION_ORDER.compare(each.version, read.floor()) >= 0);
   }
 
   private Written written(ByteString value) {

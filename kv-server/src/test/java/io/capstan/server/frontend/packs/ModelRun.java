@@ -146,10 +146,9 @@ final class ModelRun {
     List<Shard> shards = cluster.shards();
     List<Integer> candidates =
         IntStream.range(1, shards.size())
-            .filter(
-                i ->
-                    Math.max(shards.get(i - 1).getId(), shards.get(i).getId())
-                        >= ModelCluster.INITIAL_SHARDS)
+            .filter(i ->
+                Math.max(shards.get(i - 1).getId(), shards.get(i).getId())
+                    >= ModelCluster.INITIAL_SHARDS)
             .boxed()
             .toList();
     int right = candidates.get(random.nextInt(candidates.size()));

@@ -37,14 +37,13 @@ final class Probes implements Substitutes {
   public ShardCalls transactionCalls(ShardCalls own) {
     return (shard, command, deadlineNanos) ->
         own.call(shard, command, deadlineNanos)
-            .thenCompose(
-                vote -> {
-                  if (!command.getTransaction().hasPrepare() || !vote.getApplied()) {
-                    return CompletableFuture.completedFuture(vote);
-                  }
-                  prepared.complete(true);
-                  return votes.thenApply(released -> vote);
-                });
+            .thenCompose(vote -> {
+              if (!command.getTransaction().hasPrepare() || !vote.getApplied()) {
+                return CompletableFuture.completedFuture(vote);
+              }
+              prepared.complete(true);
+              return votes.thenApply(released -> vote);
+            });
   }
 
   @Override
@@ -54,13 +53,12 @@ final class Probes implements Substitutes {
           @Override
           public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
             return super.write(command, deadlineNanos)
-                .thenApply(
-                    result -> {
-                      if (command.getPuts().getKeysCount() > 1) {
-                        loggedPacks.incrementAndGet();
-                      }
-                      return result;
-                    });
+                .thenApply(result -> {
+                  if (command.getPuts().getKeysCount() > 1) {
+                    loggedPacks.incrementAndGet();
+                  }
+                  return result;
+                });
           }
         };
     return new ShardReplica(own.shard(), log, own.rows());

@@ -97,12 +97,10 @@ final class Workload {
   /** Returns puts of half of the STRONG keys, for one transaction under the id of the first. */
   List<Write> newBatch() {
     return IntStream.range(0, KEYS / 2)
-        .mapToObj(
-            i ->
-                callers
-                    .get(0)
-                    .strongPut(
-                        cluster.keyspace(Mode.MODE_STRONG), put(key(Mode.MODE_STRONG, i), 0)))
+        .mapToObj(i ->
+            callers
+                .get(0)
+                .strongPut(cluster.keyspace(Mode.MODE_STRONG), put(key(Mode.MODE_STRONG, i), 0)))
         .toList();
   }
 
@@ -126,10 +124,8 @@ final class Workload {
     Caller caller = callers.get(random.nextInt(1, callers.size()));
     boolean atFollowers = random.nextBoolean();
     return keys(mode)
-        .map(
-            key ->
-                caller.latestGet(
-                    cluster.keyspace(mode), key, model.latestVersion(key), atFollowers))
+        .map(key ->
+            caller.latestGet(cluster.keyspace(mode), key, model.latestVersion(key), atFollowers))
         .toList();
   }
 

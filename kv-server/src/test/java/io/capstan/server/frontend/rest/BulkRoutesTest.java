@@ -149,9 +149,8 @@ class BulkRoutesTest {
         node.page("/metrics")
             .body()
             .lines()
-            .filter(
-                line ->
-                    line.contains("level=\"strong\"") && line.contains("operation=\"transact\""))
+            .filter(line ->
+                line.contains("level=\"strong\"") && line.contains("operation=\"transact\""))
             .limit(1)
             .toList());
   }
@@ -256,10 +255,8 @@ class BulkRoutesTest {
     String token =
         level.equals("strong") ? session : Base64.getUrlEncoder().encodeToString(inDoubt);
     var writer =
-        CompletableFuture.runAsync(
-            () ->
-                IntStream.range(0, 30)
-                    .forEach(i -> whenUnlocked(() -> api.batch("strong", writes))));
+        CompletableFuture.runAsync(() ->
+            IntStream.range(0, 30).forEach(i -> whenUnlocked(() -> api.batch("strong", writes))));
     do {
       List<String> values =
           ApiClient.column(

@@ -56,12 +56,12 @@ class TransactRouteTest {
         api.transact(
             "strong",
             """
-        {'op':'put','keyspace':'other','key':'a0','value':'new','ttl':'1h'},
-        {'op':'check','key':'a0','if_version':'%s'},{'op':'check','key':'none','if_exists':false},
-        {'op':'put','key':'a1','value_base64':'/w==','if_value':'old'},
-        {'op':'delete','key':'a2'},{'op':'delete','key':'a3','if_exists':true},
-        {'op':'increment','key':'a4','by':-7}
-        """
+            {'op':'put','keyspace':'other','key':'a0','value':'new','ttl':'1h'},
+            {'op':'check','key':'a0','if_version':'%s'},{'op':'check','key':'none','if_exists':false},
+            {'op':'put','key':'a1','value_base64':'/w==','if_value':'old'},
+            {'op':'delete','key':'a2'},{'op':'delete','key':'a3','if_exists':true},
+            {'op':'increment','key':'a4','by':-7}
+            """
                 .formatted(version));
     written.expect(
         200,

@@ -86,9 +86,8 @@ class FrameOutcomesTest {
         SERIES
             .matcher(metrics.scrape())
             .results()
-            .map(
-                line ->
-                    String.join(" ", line.group(1), line.group(2), line.group(3), line.group(4)))
+            .map(line ->
+                String.join(" ", line.group(1), line.group(2), line.group(3), line.group(4)))
             .toList());
   }
 }

@@ -58,9 +58,8 @@ class LatencyWindowTest {
             "orders get [strong] 1",
             "orders put [] 1"),
         rows().stream()
-            .map(
-                r ->
-                    "%s %s [%s] %d".formatted(r.keyspace(), r.operation(), r.level(), r.requests()))
+            .map(r ->
+                "%s %s [%s] %d".formatted(r.keyspace(), r.operation(), r.level(), r.requests()))
             .toList());
   }
 

@@ -66,9 +66,8 @@ class MetricsPageTest {
                     TreeMap::new,
                     mapping(MetricsPageTest::item, joining())));
     StringBuilder page = new StringBuilder(INTRODUCTION);
-    areas.forEach(
-        (area, items) ->
-            page.append(Markdown.heading(2, "capstan_" + area)).append(Markdown.paragraph(items)));
+    areas.forEach((area, items) ->
+        page.append(Markdown.heading(2, "capstan_" + area)).append(Markdown.paragraph(items)));
     GeneratedPage.check("metrics.md", page.toString());
   }
 

@@ -93,10 +93,9 @@ class CachedRowStoreTest {
       case 2 -> cached.replace(List.of(), Path.of("snapshot"));
       case 3 -> cached.salvage((copy, lost) -> {});
       case 4 -> {
-        disk.afterWrite.set(
-            () -> {
-              throw new StoreException("failed after taking effect", null);
-            });
+        disk.afterWrite.set(() -> {
+          throw new StoreException("failed after taking effect", null);
+        });
         assertThrows(StoreException.class, () -> cached.write(randomBatch(random)));
       }
       default -> cached.write(randomBatch(random));
@@ -160,10 +159,9 @@ class CachedRowStoreTest {
 
   @Test
   void aKeyWhoseLoadFailedIsCachedByTheNextLoad() {
-    disk.afterGet.set(
-        () -> {
-          throw new StoreException("unreadable", null);
-        });
+    disk.afterGet.set(() -> {
+      throw new StoreException("unreadable", null);
+    });
     assertThrows(StoreException.class, () -> store.get(KEY));
     assertNull(store.get(KEY));
     assertNull(store.getCached(KEY));
@@ -232,12 +230,11 @@ class CachedRowStoreTest {
     Thread writer = Threads.daemon("test-writer", () -> store.write(change));
     CompletableFuture<Void> written = new CompletableFuture<>();
     disk.afterWrite.set(() -> written.complete(null));
-    disk.afterGet.set(
-        () -> {
-          writer.start();
-          written.join();
-          Await.until("the writer waits or ends", () -> writer.getState() != Thread.State.RUNNABLE);
-        });
+    disk.afterGet.set(() -> {
+      writer.start();
+      written.join();
+      Await.until("the writer waits or ends", () -> writer.getState() != Thread.State.RUNNABLE);
+    });
 
     assertArrayEquals(OLD, store.get(KEY));
     writer.join();

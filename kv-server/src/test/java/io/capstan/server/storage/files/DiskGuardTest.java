@@ -68,11 +68,10 @@ class DiskGuardTest {
     DiskGuard guard = guard();
     var admitted = new CompletableFuture<Boolean>();
     nanos += Duration.ofSeconds(1).toNanos();
-    disk.duringMeasurement(
-        () -> {
-          Threads.start("writer", () -> admitted.complete(guard.admitsWrite()));
-          Await.result(admitted);
-        });
+    disk.duringMeasurement(() -> {
+      Threads.start("writer", () -> admitted.complete(guard.admitsWrite()));
+      Await.result(admitted);
+    });
 
     scheduler.tick();
 

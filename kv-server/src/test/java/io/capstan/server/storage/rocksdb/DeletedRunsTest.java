@@ -163,11 +163,10 @@ class DeletedRunsTest {
     store.write(deletes(0, 1000)); // too few to be probed
     store.write(
         puts(500, 501)
-            .generate(
-                changes -> {
-                  assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
-                  assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
-                }));
+            .generate(changes -> {
+              assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
+              assertEquals(List.of(1000), scan(ScanOrder.FORWARD, 1));
+            }));
     assertEquals(List.of(500), scan(ScanOrder.FORWARD, 1));
   }
 

@@ -8,26 +8,24 @@ import org.rocksdb.PerfLevel;
 public record RocksProbe(RocksRowStore store) {
   /** Runs the work, and returns the number of tombstones that this thread's iterators skipped. */
   public long skippedTombstones(Runnable work) {
-    return store.whileOpen(
-        open -> {
-          open.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
-          open.db().getPerfContext().reset();
-          work.run();
-          return open.db().getPerfContext().getInternalDeleteSkippedCount();
-        });
+    return store.whileOpen(open -> {
+      open.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
+      open.db().getPerfContext().reset();
+      work.run();
+      return open.db().getPerfContext().getInternalDeleteSkippedCount();
+    });
   }
 
   /**
    * Runs the work, and returns the number of this thread's point lookups in a nonempty memtable.
    */
   public long memtableLookups(Runnable work) {
-    return store.whileOpen(
-        open -> {
-          open.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
-          open.db().getPerfContext().reset();
-          work.run();
-          return open.db().getPerfContext().getFromMemtableCount();
-        });
+    return store.whileOpen(open -> {
+      open.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
+      open.db().getPerfContext().reset();
+      work.run();
+      return open.db().getPerfContext().getFromMemtableCount();
+    });
   }
 
   /** Returns the number of level-0 files at which RocksDB currently starts a compaction. */
@@ -42,9 +40,8 @@ public record RocksProbe(RocksRowStore store) {
   }
 
   public boolean allFilesHaveFiltersAndPartitionedIndexes() {
-    return store.whileOpen(
-        open ->
-            open.db().getPropertiesOfAllTables().values().stream()
-                .allMatch(table -> table.getFilterSize() > 0 && table.getIndexPartitions() > 0));
+    return store.whileOpen(open ->
+        open.db().getPropertiesOfAllTables().values().stream()
+            .allMatch(table -> table.getFilterSize() > 0 && table.getIndexPartitions() > 0));
   }
 }

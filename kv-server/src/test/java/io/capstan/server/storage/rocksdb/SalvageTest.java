@@ -182,10 +182,9 @@ class SalvageTest {
       assertThrows(
           IllegalStateException.class,
           () ->
-              store.salvage(
-                  (copy, lost) -> {
-                    throw new IllegalStateException("no room for the note");
-                  }));
+              store.salvage((copy, lost) -> {
+                throw new IllegalStateException("no room for the note");
+              }));
       store.reopen();
       assertThrows(StoreCorruptException.class, () -> all(store));
       assertEquals(List.of("rows", "rows.synced"), names());

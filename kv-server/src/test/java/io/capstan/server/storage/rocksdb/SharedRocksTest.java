@@ -50,23 +50,22 @@ class SharedRocksTest {
               .setLevel0FileNumCompactionTrigger(1)
               .setLevel0SlowdownWritesTrigger(1)
               .build();
-      store.runWhileOpen(
-          open -> {
-            open.db().pauseBackgroundWork();
-            try {
-              open.db().setOptions(strict);
-              assertTrue(shared.isStalled());
-              assertTrue(shared.compactionDebtBytes() > 0);
-              Await.until(
-                  "a write is delayed",
-                  () -> {
-                    store.write(new RowStore.Batch().put(key(0), new byte[MIB]));
-                    return shared.stallNanos() > 0;
-                  });
-            } finally {
-              open.db().continueBackgroundWork();
-            }
-          });
+      store.runWhileOpen(open -> {
+        open.db().pauseBackgroundWork();
+        try {
+          open.db().setOptions(strict);
+          assertTrue(shared.isStalled());
+          assertTrue(shared.compactionDebtBytes() > 0);
+          Await.until(
+              "a write is delayed",
+              () -> {
+                store.write(new RowStore.Batch().put(key(0), new byte[MIB]));
+                return shared.stallNanos() > 0;
+              });
+        } finally {
+          open.db().continueBackgroundWork();
+        }
+      });
       Await.until(
           "the backlog is compacted", () -> !shared.isStalled() && shared.compactedBytes() > 0);
     }

@@ -43,12 +43,11 @@ class ExpiryIndexTest {
       }
       long skipped =
           new RocksProbe(store)
-              .skippedTombstones(
-                  () -> {
-                    for (int now = 10; now <= rows; now += 10) {
-                      assertEquals(10, expire(store, now, 10).size());
-                    }
-                  });
+              .skippedTombstones(() -> {
+                for (int now = 10; now <= rows; now += 10) {
+                  assertEquals(10, expire(store, now, 10).size());
+                }
+              });
       assertTrue(skipped <= 2L * rows, skipped + " tombstones were skipped");
     }
   }
@@ -134,10 +133,8 @@ class ExpiryIndexTest {
     return Commands.entry(
         timeMillis,
         IntStream.range(0, 160)
-            .mapToObj(
-                i ->
-                    Commands.in(
-                        Replica.KEYSPACE, Commands.withTtl(Commands.put(prefix + i, "v"), 10)))
+            .mapToObj(i ->
+                Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put(prefix + i, "v"), 10)))
             .toArray(Command[]::new));
   }
 

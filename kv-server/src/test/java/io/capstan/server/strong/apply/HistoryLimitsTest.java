@@ -216,9 +216,8 @@ class HistoryLimitsTest {
     assertEquals(
         List.of("6 7 3", "x 0 3"),
         history.rows(KeyRanges.ALL, 3, 0).stream()
-            .map(
-                row ->
-                    row.getValue().toStringUtf8() + " " + row.getLease() + " " + row.getModified())
+            .map(row ->
+                row.getValue().toStringUtf8() + " " + row.getLease() + " " + row.getModified())
             .toList());
   }
 

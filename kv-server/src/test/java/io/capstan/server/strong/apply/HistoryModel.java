@@ -64,9 +64,8 @@ final class HistoryModel {
     Transaction.Builder deletes = Transaction.newBuilder();
     rows(KeyRanges.ALL, revision()).stream()
         .filter(row -> row.getLease() == id)
-        .forEach(
-            row ->
-                deletes.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.one(row.getKey())));
+        .forEach(row ->
+            deletes.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.one(row.getKey())));
     var unused = transact(deletes.build());
   }
 
@@ -186,14 +185,13 @@ final class HistoryModel {
       return (found.isEmpty() ? List.of(RowRevision.getDefaultInstance()) : found)
           .stream()
               .map(row -> order.compare(row, given))
-              .allMatch(
-                  sign ->
-                      switch (comparison.getRelation()) {
-                        case RELATION_EQUAL -> sign == 0;
-                        case RELATION_NOT_EQUAL -> sign != 0;
-                        case RELATION_LESS -> sign < 0;
-                        default -> sign > 0;
-                      });
+              .allMatch(sign ->
+                  switch (comparison.getRelation()) {
+                    case RELATION_EQUAL -> sign == 0;
+                    case RELATION_NOT_EQUAL -> sign != 0;
+                    case RELATION_LESS -> sign < 0;
+                    default -> sign > 0;
+                  });
     }
   }
 }

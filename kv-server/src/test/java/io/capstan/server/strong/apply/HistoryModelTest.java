@@ -65,13 +65,11 @@ class HistoryModelTest {
   }
 
   private static long indexRecords(HistoryReplica real) {
-    return real.read(
-        view -> {
-          var index =
-              view.records()
-                  .scan(copyFromUtf8("\4"), copyFromUtf8("\5"), 100, ChangeRecord.parser());
-          return StreamSupport.stream(index.spliterator(), false).count();
-        });
+    return real.read(view -> {
+      var index =
+          view.records().scan(copyFromUtf8("\4"), copyFromUtf8("\5"), 100, ChangeRecord.parser());
+      return StreamSupport.stream(index.spliterator(), false).count();
+    });
   }
 
   private static void compareWithTheModel(int seeds) {
@@ -126,10 +124,9 @@ class HistoryModelTest {
             assertEquals("", outcome.getMessage(), name);
             assertEquals(
                 expected,
-                real.read(
-                    view ->
-                        TransactionResults.withRows(
-                            write.getTransaction(), outcome.getHistory(), view)),
+                real.read(view ->
+                    TransactionResults.withRows(
+                        write.getTransaction(), outcome.getHistory(), view)),
                 name);
           }
         }
@@ -147,9 +144,8 @@ class HistoryModelTest {
       assertEquals(model.rows(keys, revision), real.rows(keys, revision, random.nextInt(3)), name);
       assertEquals(
           model.changes.stream()
-              .filter(
-                  change ->
-                      change.getRevision() >= revision && KeyRanges.contains(keys, change.getKey()))
+              .filter(change ->
+                  change.getRevision() >= revision && KeyRanges.contains(keys, change.getKey()))
               .toList(),
           real.changes(keys, revision),
           name);

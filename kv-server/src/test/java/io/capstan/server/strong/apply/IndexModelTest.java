@@ -155,15 +155,13 @@ class IndexModelTest {
     SortedMap<ByteString, RowReader.IndexedRow> expected = new TreeMap<>(range.order());
     stored
         .rows()
-        .forEach(
-            (key, row) ->
-                range
-                    .remainingMatch(key, extractor.extract(key, row.payload()).values())
-                    .filter(sortKey -> row.isLiveAt(millis) && isServed(key))
-                    .filter(sortKey -> !query.hasTag() || key.startsWith(Commands.text("{a}")))
-                    .ifPresent(
-                        sortKey ->
-                            expected.put(sortKey, new RowReader.IndexedRow(sortKey, key, row))));
+        .forEach((key, row) ->
+            range
+                .remainingMatch(key, extractor.extract(key, row.payload()).values())
+                .filter(sortKey -> row.isLiveAt(millis) && isServed(key))
+                .filter(sortKey -> !query.hasTag() || key.startsWith(Commands.text("{a}")))
+                .ifPresent(
+                    sortKey -> expected.put(sortKey, new RowReader.IndexedRow(sortKey, key, row))));
     assertEquals(List.copyOf(expected.values()), pages(index, query));
     return true;
   }

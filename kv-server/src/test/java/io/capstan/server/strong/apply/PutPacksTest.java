@@ -145,14 +145,12 @@ class PutPacksTest {
       long ttlMillis = random.nextInt(3) * 700L;
       return random
           .ints(random.nextInt(1, 8), 0, 8)
-          .mapToObj(
-              key ->
-                  other.toBuilder()
-                      .setSequence(sequence(other))
-                      .setWrite(
-                          Commands.withTtl(
-                              Commands.put("k" + key, "" + random.nextInt()), ttlMillis))
-                      .build())
+          .mapToObj(key ->
+              other.toBuilder()
+                  .setSequence(sequence(other))
+                  .setWrite(
+                      Commands.withTtl(Commands.put("k" + key, "" + random.nextInt()), ttlMillis))
+                  .build())
           .toList();
     }
 

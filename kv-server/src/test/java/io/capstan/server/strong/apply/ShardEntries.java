@@ -44,12 +44,11 @@ public final class ShardEntries {
   public static ShardApplied applied(LogPosition at, ShardEntry entry) {
     List<WriteOutcome> outcomes =
         entry.getCommandsList().stream()
-            .map(
-                command ->
-                    WriteOutcome.newBuilder()
-                        .setApplied(true)
-                        .setVersion(command.getWrite().getKey())
-                        .build())
+            .map(command ->
+                WriteOutcome.newBuilder()
+                    .setApplied(true)
+                    .setVersion(command.getWrite().getKey())
+                    .build())
             .toList();
     return new ShardApplied(outcomes, at);
   }

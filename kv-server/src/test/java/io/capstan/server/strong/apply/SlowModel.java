@@ -115,13 +115,12 @@ final class SlowModel {
   private WriteOutcome deleteRange(int keyspace, DeleteRange range) {
     int before = rows.size();
     rows.keySet()
-        .removeIf(
-            row ->
-                row.keyspace() == keyspace
-                    && row.key().startsWith(range.getPrefix())
-                    && row.key().toStringUtf8().compareTo(range.getStart().toStringUtf8()) >= 0
-                    && (range.getEnd().isEmpty()
-                        || row.key().toStringUtf8().compareTo(range.getEnd().toStringUtf8()) < 0));
+        .removeIf(row ->
+            row.keyspace() == keyspace
+                && row.key().startsWith(range.getPrefix())
+                && row.key().toStringUtf8().compareTo(range.getStart().toStringUtf8()) >= 0
+                && (range.getEnd().isEmpty()
+                    || row.key().toStringUtf8().compareTo(range.getEnd().toStringUtf8()) < 0));
     return done().setNumber(before - rows.size()).build();
   }
 

@@ -83,13 +83,12 @@ public record StoredIndexes(RowStore store, ShardKeys keys, int keyspace) {
       Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
       FieldExtractor extractor = FieldExtractor.of(index.getFieldsList());
       rows()
-          .forEach(
-              (key, row) -> {
-                Extraction found = extractor.extract(key, row.payload());
-                counts.merge(found.outcome(), 1L, Long::sum);
-                expected.add(IndexKeys.reverseRecord(key));
-                found.values().forEach(values -> addEntries(head, index, values, key, entries));
-              });
+          .forEach((key, row) -> {
+            Extraction found = extractor.extract(key, row.payload());
+            counts.merge(found.outcome(), 1L, Long::sum);
+            expected.add(IndexKeys.reverseRecord(key));
+            found.values().forEach(values -> addEntries(head, index, values, key, entries));
+          });
       IndexState state = Objects.requireNonNull(IndexHeads.state(head, index));
       assertEquals(
           List.of(

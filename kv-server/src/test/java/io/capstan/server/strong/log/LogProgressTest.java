@@ -16,11 +16,8 @@ class LogProgressTest {
   private final LogProgress log = new LogProgress(() -> now);
 
   LogProgressTest() {
-    log.setFollowers(
-        index ->
-            matched.keySet().stream()
-                .filter(node -> matched.getOrDefault(node, 0L) < index)
-                .toList());
+    log.setFollowers(index ->
+        matched.keySet().stream().filter(node -> matched.getOrDefault(node, 0L) < index).toList());
     log.applied(0);
   }
 

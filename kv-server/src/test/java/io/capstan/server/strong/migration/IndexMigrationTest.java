@@ -93,10 +93,8 @@ class IndexMigrationTest {
     cluster.betweenSteps =
         () -> {
           if (itemsPerChunk(Item::hasRow).sum() >= 200 && !deleted.getAndSet(true)) {
-            keys.forEach(
-                key ->
-                    cluster.apply(
-                        cluster.ownerOf(key), Commands.in(KEYSPACE, Commands.delete(key))));
+            keys.forEach(key ->
+                cluster.apply(cluster.ownerOf(key), Commands.in(KEYSPACE, Commands.delete(key))));
           }
         };
     cluster.migrate(0, cluster.latest().nextShard(), SliceRanges.between(1, 128));

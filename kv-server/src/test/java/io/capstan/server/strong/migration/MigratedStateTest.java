@@ -70,11 +70,10 @@ class MigratedStateTest {
 
     cluster.migrate(0, 1, UPPER);
 
-    expected.forEach(
-        (key, value) -> {
-          assertEquals(value, row(cluster.ownerOf(key), key).payload().toStringUtf8());
-          assertNull(cluster.stored(1 - cluster.ownerOf(key), KEYSPACE, key));
-        });
+    expected.forEach((key, value) -> {
+      assertEquals(value, row(cluster.ownerOf(key), key).payload().toStringUtf8());
+      assertNull(cluster.stored(1 - cluster.ownerOf(key), KEYSPACE, key));
+    });
   }
 
   @Test
@@ -147,13 +146,12 @@ class MigratedStateTest {
     long session = cluster.apply(0, Commands.openSession()).getNumber();
     List<Command> puts =
         IntStream.rangeClosed(1, 100)
-            .mapToObj(
-                i ->
-                    Commands.by(
-                        session,
-                        i,
-                        1,
-                        Commands.in(KEYSPACE, Commands.put(i % 2 == 0 ? MOVES : STAYS, "v" + i))))
+            .mapToObj(i ->
+                Commands.by(
+                    session,
+                    i,
+                    1,
+                    Commands.in(KEYSPACE, Commands.put(i % 2 == 0 ? MOVES : STAYS, "v" + i))))
             .toList();
     Command pack = Commands.pack(puts);
     List<WriteOutcome> first = PutPacks.outcomes(pack, cluster.apply(0, pack));

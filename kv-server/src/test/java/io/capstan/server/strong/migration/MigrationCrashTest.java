@@ -167,12 +167,11 @@ class MigrationCrashTest {
       assertEquals(List.of(), cluster.latest().migrations());
       acknowledged.forEach((command, outcome) -> assertEquals(outcome, send(command)));
       for (Shard shard : cluster.latest().shards()) {
-        counters.forEach(
-            (key, count) -> {
-              Row row = cluster.stored(shard.getId(), MemoryCluster.KEYSPACE, key);
-              long stored = row == null ? 0 : Long.parseLong(row.payload().toStringUtf8());
-              assertEquals(shard.getId() == cluster.ownerOf(key) ? count : 0, stored, key);
-            });
+        counters.forEach((key, count) -> {
+          Row row = cluster.stored(shard.getId(), MemoryCluster.KEYSPACE, key);
+          long stored = row == null ? 0 : Long.parseLong(row.payload().toStringUtf8());
+          assertEquals(shard.getId() == cluster.ownerOf(key) ? count : 0, stored, key);
+        });
       }
     }
   }

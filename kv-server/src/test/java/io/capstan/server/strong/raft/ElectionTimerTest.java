@@ -59,9 +59,8 @@ class ElectionTimerTest {
   @Test
   void aFormerLeaderCampaignsOnceAMajorityAnswers() {
     RaftGroup leader = cluster.awaitLeader().group();
-    network.drop(
-        message ->
-            message.kind() == RaftNetwork.Kind.VOTE && !message.from().equals(leader.nodeId()));
+    network.drop(message ->
+        message.kind() == RaftNetwork.Kind.VOTE && !message.from().equals(leader.nodeId()));
     Predicate<RaftNetwork.Message> all = message -> true;
     network.drop(all);
     awaitWithoutRatisTimers("it steps down", () -> !leader.leads());

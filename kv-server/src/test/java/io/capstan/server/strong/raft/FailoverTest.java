@@ -71,9 +71,8 @@ class FailoverTest {
     List<RaftCluster.Node> others = cluster.running().filter(node -> node != leader).toList();
     RaftGroup behind = others.get(0).group();
     RaftGroup ahead = others.get(1).group();
-    network.drop(
-        message ->
-            message.kind() == RaftNetwork.Kind.APPEND && message.to().equals(behind.nodeId()));
+    network.drop(message ->
+        message.kind() == RaftNetwork.Kind.APPEND && message.to().equals(behind.nodeId()));
     cluster.submit("only on one follower");
     String silent = leader.spec.nodeId();
     network.drop(message -> message.from().equals(silent) || message.to().equals(silent));

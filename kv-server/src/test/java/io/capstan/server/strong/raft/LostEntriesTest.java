@@ -119,11 +119,10 @@ class LostEntriesTest {
     loseSecond(leader);
     RaftNetwork network = new RaftNetwork();
     AtomicInteger questions = new AtomicInteger();
-    network.delay(
-        message -> {
-          questions.addAndGet(message.from().equals(follower.spec.nodeId()) ? 1 : 0);
-          return 0;
-        });
+    network.delay(message -> {
+      questions.addAndGet(message.from().equals(follower.spec.nodeId()) ? 1 : 0);
+      return 0;
+    });
     leader.transport = network.transport();
     restartAll();
     Await.until("the follower has asked repeatedly", () -> questions.get() >= 10);

@@ -146,9 +146,8 @@ public final class PlayedVoter implements AutoCloseable {
     LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(1).setIndex(index);
     voters.forEach(
         peer -> entry.getConfigurationEntryBuilder().addPeers(peer.toRatis().getRaftPeerProto()));
-    previous.forEach(
-        peer ->
-            entry.getConfigurationEntryBuilder().addOldPeers(peer.toRatis().getRaftPeerProto()));
+    previous.forEach(peer ->
+        entry.getConfigurationEntryBuilder().addOldPeers(peer.toRatis().getRaftPeerProto()));
     return entry.build();
   }
 

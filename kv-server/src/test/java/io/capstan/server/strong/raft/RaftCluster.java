@@ -162,12 +162,11 @@ public final class RaftCluster implements AutoCloseable {
   /** Starts a random candidate after its voters, because a lost election costs a long timeout. */
   private void startWithOneCandidate(Function<Disk, LogApplier> appliers) {
     String candidate = "n" + runtime.random().nextInt(1, 4);
-    onAll(
-        id -> {
-          if (!id.equals(candidate)) {
-            start(id, appliers, campaigningAfter(STABLE.max(), id));
-          }
-        });
+    onAll(id -> {
+      if (!id.equals(candidate)) {
+        start(id, appliers, campaigningAfter(STABLE.max(), id));
+      }
+    });
     start(candidate, appliers, campaigningAfter(Duration.ofMillis(10), candidate));
   }
 
@@ -250,14 +249,13 @@ public final class RaftCluster implements AutoCloseable {
 
   public void stop(String id) {
     Node node = node(id);
-    node.host.ifPresent(
-        host -> {
-          try {
-            host.close();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    node.host.ifPresent(host -> {
+      try {
+        host.close();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
     node.host = Optional.empty();
   }
 
@@ -339,10 +337,9 @@ public final class RaftCluster implements AutoCloseable {
             .host
             .map(host -> new TermCheckHandler(host, CLUSTER_ID).answer(request))
             .map(CompletableFuture::completedStage)
-            .orElseGet(
-                () ->
-                    CompletableFuture.<TermCheckResponse>failedStage(
-                        new IOException(nodeId + " is down")));
+            .orElseGet(() ->
+                CompletableFuture.<TermCheckResponse>failedStage(
+                    new IOException(nodeId + " is down")));
   }
 
   public List<String> entries(String id) {

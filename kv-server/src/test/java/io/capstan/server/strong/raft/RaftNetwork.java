@@ -42,9 +42,8 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
     /** Returns whether the nodes are a quorum under this configuration. */
     public boolean isQuorum(Set<String> nodes) {
       return Stream.of(voters, previous)
-          .allMatch(
-              set ->
-                  set.isEmpty() || 2 * set.stream().filter(nodes::contains).count() > set.size());
+          .allMatch(set ->
+              set.isEmpty() || 2 * set.stream().filter(nodes::contains).count() > set.size());
     }
   }
 

@@ -65,12 +65,11 @@ class RoundTuningTest implements RaftTransport.Interceptor {
     }
     return delivery
         .get()
-        .whenComplete(
-            (reply, failure) -> {
-              if (Thread.currentThread().getName().contains("SegmentedRaftLogWorker")) {
-                repliedOnWriter = true;
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (Thread.currentThread().getName().contains("SegmentedRaftLogWorker")) {
+            repliedOnWriter = true;
+          }
+        });
   }
 
   @Test

@@ -239,10 +239,9 @@ class LeaderReadsTest {
   @Test
   void aReadFallsBackToTheLogIfPeerCallsThrow() {
     LeaderReads reads =
-        reads(
-            (node, request) -> {
-              throw new IllegalStateException("no channel to " + node);
-            });
+        reads((node, request) -> {
+          throw new IllegalStateException("no channel to " + node);
+        });
     assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30), 1)).path());
   }
 

@@ -16,11 +16,10 @@ final class SharedTermChecksTest {
   private final CompletableFuture<TermCheckResponse> answer = new CompletableFuture<>();
   private final List<CompletableFuture<TermCheckResponse>> checks = new ArrayList<>();
   private final PeerTerms peers =
-      new SharedTermChecks(
-          (node, request) -> {
-            sent.add(request);
-            return answer;
-          });
+      new SharedTermChecks((node, request) -> {
+        sent.add(request);
+        return answer;
+      });
 
   @Test
   void theChecksOfOneTaskShareARequestAndKeepTheirNonces() {

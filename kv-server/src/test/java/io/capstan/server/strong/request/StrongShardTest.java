@@ -171,12 +171,11 @@ class StrongShardTest {
           (node, request) ->
               freshnessHandler(leader)
                   .answer(request)
-                  .thenApply(
-                      answer -> {
-                        var changed = answer.toBuilder();
-                        change.accept(changed);
-                        return changed.build();
-                      });
+                  .thenApply(answer -> {
+                    var changed = answer.toBuilder();
+                    change.accept(changed);
+                    return changed.build();
+                  });
       CapstanException refusal = Await.failure(followerRead(follower));
       assertEquals(Failure.NOT_LEADER, refusal.failure());
       assertEquals(leader.group().nodeId(), refusal.error().getTryNode());

@@ -296,12 +296,11 @@ class WriteBatcherTest {
   void aWorkerSubmitsItsWritesItselfAfterSendingItsResponses() {
     List<Object> events = new ArrayList<>();
     log.onSubmit = () -> events.add(Thread.currentThread());
-    Flushes.after(
-        () -> {
-          write("a");
-          write("b");
-          Flushes.soon(() -> events.add("responses"));
-        });
+    Flushes.after(() -> {
+      write("a");
+      write("b");
+      Flushes.soon(() -> events.add("responses"));
+    });
     assertEquals(List.of("responses", Thread.currentThread()), events);
     assertEquals(2, log.next().entry().getCommandsCount());
   }
@@ -318,11 +317,10 @@ class WriteBatcherTest {
     List<Runnable> handedOff = new CopyOnWriteArrayList<>();
     var finisher =
         write("lone")
-            .thenApply(
-                result -> {
-                  Flushes.hereOr(handedOff::add).execute(() -> {});
-                  return Thread.currentThread();
-                });
+            .thenApply(result -> {
+              Flushes.hereOr(handedOff::add).execute(() -> {});
+              return Thread.currentThread();
+            });
     Thread applier = Threads.daemon("applier", () -> log.next().succeed(2));
     applier.start();
     Await.until("it is applied", () -> !applier.isAlive());

@@ -14,12 +14,11 @@ class CompletionsTest {
 
   @Test
   void completionsInOneFlushScopeShareATask() {
-    Flushes.after(
-        () -> {
-          completions.add(1, () -> ran.add(1));
-          completions.add(1, () -> ran.add(2));
-          assertEquals(List.of(), tasks);
-        });
+    Flushes.after(() -> {
+      completions.add(1, () -> ran.add(1));
+      completions.add(1, () -> ran.add(2));
+      assertEquals(List.of(), tasks);
+    });
     tasks.remove(0).run();
     assertEquals(List.of(1, 2), ran);
     assertEquals(List.of(), tasks);

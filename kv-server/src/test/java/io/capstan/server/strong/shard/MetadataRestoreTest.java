@@ -113,11 +113,9 @@ class MetadataRestoreTest {
             .setValue(copyFromUtf8(" ".repeat(50_000)))
             .build();
     PutRequest request = PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build();
-    awaitAnswer(
-        () ->
-            Stream.of(1, 2, 3)
-                .anyMatch(
-                    number -> isAnswered(() -> nodes.data(number).put(request).isInitialized())));
+    awaitAnswer(() ->
+        Stream.of(1, 2, 3)
+            .anyMatch(number -> isAnswered(() -> nodes.data(number).put(request).isInitialized())));
   }
 
   private static void awaitAnswer(BooleanSupplier call) {

@@ -294,12 +294,11 @@ class ShardRestoreTest {
     }
     Set<ByteString> digests = new HashSet<>();
     for (Iterator<DigestResponse> answer : answers) {
-      answer.forEachRemaining(
-          each -> {
-            if (each.hasDigest()) {
-              digests.add(each.getDigest().getSha256());
-            }
-          });
+      answer.forEachRemaining(each -> {
+        if (each.hasDigest()) {
+          digests.add(each.getDigest().getSha256());
+        }
+      });
     }
     return digests;
   }

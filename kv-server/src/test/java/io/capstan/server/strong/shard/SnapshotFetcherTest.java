@@ -227,18 +227,17 @@ class SnapshotFetcherTest {
       Path files = Files.createDirectories(staged.of(1));
       var started = new CompletableFuture<Path>();
       var download =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  for (int part = 0; part < 100; part++) {
-                    started.complete(
-                        Files.move(
-                            Files.createFile(files.resolve("tmp")), files.resolve(part + ".sst")));
-                  }
-                } catch (IOException removed) {
-                  started.completeExceptionally(removed);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              for (int part = 0; part < 100; part++) {
+                started.complete(
+                    Files.move(
+                        Files.createFile(files.resolve("tmp")), files.resolve(part + ".sst")));
+              }
+            } catch (IOException removed) {
+              started.completeExceptionally(removed);
+            }
+          });
       started.join();
       staged.abandon(1);
       download.join();

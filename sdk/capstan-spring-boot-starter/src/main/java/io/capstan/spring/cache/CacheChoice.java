@@ -46,10 +46,9 @@ final class CacheChoice implements ConfigurationCondition {
                       "JCacheManager",
                       "Cache2kBuilder",
                       "CacheManager")
-                  .flatMap(
-                      name ->
-                          Stream.of("autoconfigure.cache.", "cache.autoconfigure.")
-                              .map(in -> "org.springframework.boot." + in + name + "Customizer")))
+                  .flatMap(name ->
+                      Stream.of("autoconfigure.cache.", "cache.autoconfigure.")
+                          .map(in -> "org.springframework.boot." + in + name + "Customizer")))
           .toList();
 
   @Override

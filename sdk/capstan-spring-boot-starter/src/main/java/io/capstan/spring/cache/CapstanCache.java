@@ -119,16 +119,13 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     boolean nested = running != null && running.dependsOnCurrentThread();
     Supplier<CompletableFuture<Object>> own = () -> loader.get().thenApply(this::toStoreValue);
     return read(at, false)
-        .thenCompose(
-            bytes -> {
-              Object cached = count(format.decode(bytes));
-              if (cached != null) {
-                return CompletableFuture.completedFuture(cached);
-              }
-              return at == null || nested
-                  ? own.get()
-                  : loadOnce(at, false, own, load -> load.result);
-            })
+        .thenCompose(bytes -> {
+          Object cached = count(format.decode(bytes));
+          if (cached != null) {
+            return CompletableFuture.completedFuture(cached);
+          }
+          return at == null || nested ? own.get() : loadOnce(at, false, own, load -> load.result);
+        })
         .thenApply(this::userValue);
   }
 
@@ -146,13 +143,12 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     // Another load may have finished since the miss.
     CompletableFuture<Object> outcome =
         Stages.of(() -> entries.read(at, block))
-            .thenCompose(
-                bytes -> {
-                  Object cached = format.decode(bytes);
-                  return cached != null
-                      ? CompletableFuture.completedFuture(cached)
-                      : load.run(loader).thenCompose(value -> store(load, value, block));
-                })
+            .thenCompose(bytes -> {
+              Object cached = format.decode(bytes);
+              return cached != null
+                  ? CompletableFuture.completedFuture(cached)
+                  : load.run(loader).thenCompose(value -> store(load, value, block));
+            })
             .whenComplete((value, failure) -> loads.remove(at.sharedRow(), load));
     load.endWith(outcome);
     return outcome;
@@ -166,15 +162,14 @@ final class CapstanCache extends AbstractValueAdaptingCache {
     }
     return entries
         .writeLoaded(load.address, bytes, block)
-        .handle(
-            (written, failure) -> {
-              if (failure == null) {
-                statistics.puts().increment();
-              } else {
-                warnings.once("could not store a loaded value", failure);
-              }
-              return value;
-            });
+        .handle((written, failure) -> {
+          if (failure == null) {
+            statistics.puts().increment();
+          } else {
+            warnings.once("could not store a loaded value", failure);
+          }
+          return value;
+        });
   }
 
   private static <T> CompletableFuture<T> call(Object key, Callable<T> loader) {

@@ -31,12 +31,8 @@ record Entries(Outage outage, Guards guards, String prefix, Duration ttl, boolea
       return get(at.row());
     }
     return get(guard)
-        .thenCompose(
-            claims ->
-                guards
-                    .validRow(at, claims)
-                    .map(this::get)
-                    .orElse(completedFuture(Optional.empty())));
+        .thenCompose(claims ->
+            guards.validRow(at, claims).map(this::get).orElse(completedFuture(Optional.empty())));
   }
 
   /** Writes the value before the guard, which would otherwise revive an evicted value. */
@@ -106,11 +102,10 @@ record Entries(Outage outage, Guards guards, String prefix, Duration ttl, boolea
   private CompletableFuture<Boolean> deleteGuarded(Address at, Optional<byte[]> formerGuard) {
     String valid = guards.validRow(at, formerGuard).orElse(null);
     return delete(at.row())
-        .thenCompose(
-            own ->
-                valid == null || valid.equals(at.row())
-                    ? completedFuture(own && valid != null)
-                    : delete(valid));
+        .thenCompose(own ->
+            valid == null || valid.equals(at.row())
+                ? completedFuture(own && valid != null)
+                : delete(valid));
   }
 
   private CompletableFuture<Boolean> claim(Address at) {
@@ -126,14 +121,12 @@ record Entries(Outage outage, Guards guards, String prefix, Duration ttl, boolea
   private CompletableFuture<Optional<byte[]>> updateGuard(
       Address at, String guard, List<String> own) {
     return send(guard, false, rows -> rows.entry(guard), rows -> rows.entry(guard))
-        .thenCompose(
-            found ->
-                found
-                    .map(old -> keepUnrelatedClaims(at, old, own))
-                    .orElse(completedFuture(false))
-                    .thenCompose(
-                        kept -> kept ? completedFuture(null) : put(guard, Guards.encode(own)))
-                    .thenApply(version -> found.map(Entry::value)));
+        .thenCompose(found ->
+            found
+                .map(old -> keepUnrelatedClaims(at, old, own))
+                .orElse(completedFuture(false))
+                .thenCompose(kept -> kept ? completedFuture(null) : put(guard, Guards.encode(own)))
+                .thenApply(version -> found.map(Entry::value)));
   }
 
   private CompletableFuture<Boolean> keepUnrelatedClaims(

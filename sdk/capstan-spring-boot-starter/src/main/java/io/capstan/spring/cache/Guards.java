@@ -45,24 +45,21 @@ final class Guards {
       return Optional.of(at.row());
     }
     return known(at.claim())
-        .flatMap(
-            own ->
-                claims(guard.get()).stream()
-                    .filter(claim -> own.key.equals(keys.get(claim)))
-                    .flatMap(claim -> known(claim).stream())
-                    .filter(other -> other.key.equals(own.key))
-                    .map(other -> other.address.row())
-                    .findFirst());
+        .flatMap(own ->
+            claims(guard.get()).stream()
+                .filter(claim -> own.key.equals(keys.get(claim)))
+                .flatMap(claim -> known(claim).stream())
+                .filter(other -> other.key.equals(own.key))
+                .map(other -> other.address.row())
+                .findFirst());
   }
 
   /** Returns the claims that a write of a key may keep, because their keys are known to differ. */
   List<String> unrelatedClaims(Address at, byte[] guard) {
     Optional<Known> own = known(at.claim());
     return claims(guard).stream()
-        .filter(
-            claim ->
-                own.isPresent()
-                    && known(claim).filter(other -> differ(own.get(), other)).isPresent())
+        .filter(claim ->
+            own.isPresent() && known(claim).filter(other -> differ(own.get(), other)).isPresent())
         .limit(CLAIMS_MAX - 1)
         .toList();
   }

@@ -60,11 +60,10 @@ final class OrderedEntries {
   CompletableFuture<Optional<byte[]>> read(Address at, boolean block) {
     evictIfStale(at);
     return after(earlierWrites(at), block)
-        .thenCompose(
-            entries ->
-                allStale || stale.containsKey(at.sharedRow())
-                    ? completedFuture(Optional.empty())
-                    : entries.read(at));
+        .thenCompose(entries ->
+            allStale || stale.containsKey(at.sharedRow())
+                ? completedFuture(Optional.empty())
+                : entries.read(at));
   }
 
   Optional<byte[]> writeIfAbsent(Address at, byte[] value, Predicate<byte[]> usable) {
@@ -146,9 +145,8 @@ final class OrderedEntries {
       result =
           earlier
               .thenCompose(done -> unlocked)
-              .thenCompose(
-                  entries ->
-                      waits && abandon(at) ? completedFuture(false) : request.apply(entries));
+              .thenCompose(entries ->
+                  waits && abandon(at) ? completedFuture(false) : request.apply(entries));
       CompletableFuture<?> finished = result.handle((value, failure) -> true);
       queued++;
       if (at == null) {
@@ -181,21 +179,20 @@ final class OrderedEntries {
 
   private CompletableFuture<Boolean> track(
       @Nullable Address at, boolean staleIfFailed, CompletableFuture<Boolean> write) {
-    return write.whenComplete(
-        (value, failure) -> {
-          if (failure == null && at == null) {
-            allStale = false;
-          } else if (failure == null && at != null) {
-            stale.computeIfPresent(
-                at.sharedRow(), (row, marked) -> at.hasKeyOf(marked) ? null : marked);
-          } else if (staleIfFailed) {
-            markStale(at);
-            warn(Stages.cause(failure));
-            if (Outage.isOutage(Stages.cause(failure)) && !outage.isKnown()) {
-              retry(at); // The recovery came too early to see this entry.
-            }
-          }
-        });
+    return write.whenComplete((value, failure) -> {
+      if (failure == null && at == null) {
+        allStale = false;
+      } else if (failure == null && at != null) {
+        stale.computeIfPresent(
+            at.sharedRow(), (row, marked) -> at.hasKeyOf(marked) ? null : marked);
+      } else if (staleIfFailed) {
+        markStale(at);
+        warn(Stages.cause(failure));
+        if (Outage.isOutage(Stages.cause(failure)) && !outage.isKnown()) {
+          retry(at); // The recovery came too early to see this entry.
+        }
+      }
+    });
   }
 
   /** Marks an entry, or all entries if too many are marked or another key has the group's mark. */

@@ -19,16 +19,14 @@ final class Stages {
   /** Ends a chain with an action that receives the failure, or null after a success. */
   static void onCompletion(CompletableFuture<?> stage, Consumer<@Nullable Throwable> action) {
     stage
-        .handle(
-            (value, failure) -> {
-              action.accept(cause(failure));
-              return true;
-            })
-        .exceptionally(
-            bug -> {
-              LogFactory.getLog(Stages.class).error("A callback of a cache failed", bug);
-              return false;
-            });
+        .handle((value, failure) -> {
+          action.accept(cause(failure));
+          return true;
+        })
+        .exceptionally(bug -> {
+          LogFactory.getLog(Stages.class).error("A callback of a cache failed", bug);
+          return false;
+        });
   }
 
   static @Nullable Throwable cause(@Nullable Throwable failure) {

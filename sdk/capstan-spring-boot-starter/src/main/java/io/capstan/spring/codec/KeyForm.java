@@ -267,14 +267,13 @@ public record KeyForm(String text, String exact, String group, boolean hashesIde
   private static KeyForm layOut(KeyFields state, Map<Field, KeyForm> fields) {
     List<KeyForm> parts = new ArrayList<>();
     List<KeyForm> named = new ArrayList<>();
-    fields.forEach(
-        (field, form) -> {
-          if (!Modifier.isTransient(field.getModifiers())) {
-            parts.add(form);
-          } else if (state.isSet(field)) {
-            named.add(join(List.of(form), texts -> field.getName() + "=" + texts.get(0)));
-          }
-        });
+    fields.forEach((field, form) -> {
+      if (!Modifier.isTransient(field.getModifiers())) {
+        parts.add(form);
+      } else if (state.isSet(field)) {
+        named.add(join(List.of(form), texts -> field.getName() + "=" + texts.get(0)));
+      }
+    });
     parts.addAll(named);
     return join(parts, texts -> KeyText.nameOf(state.type()) + texts);
   }

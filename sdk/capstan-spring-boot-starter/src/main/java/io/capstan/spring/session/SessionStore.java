@@ -92,11 +92,10 @@ final class SessionStore {
     Optional<SessionRow> last = rows.get(id.key());
     rows.delete(id.key());
     if (last.isPresent()) {
-      ifPossible(
-          () -> {
-            index.remove(id.key(), last.get());
-            bytes.delete(accessKey(id.key()));
-          });
+      ifPossible(() -> {
+        index.remove(id.key(), last.get());
+        bytes.delete(accessKey(id.key()));
+      });
     }
   }
 

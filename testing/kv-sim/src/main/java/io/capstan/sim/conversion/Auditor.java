@@ -50,11 +50,9 @@ final class Auditor {
     user.inBackground(
         scan(Rows.KEYSPACE, user.readOptions(Read.Promise.CURRENT), Read.Promise.CURRENT)
             .thenAcceptBoth(scan(Rows.PARTNER, strong, Read.Promise.CURRENT), this::compare)
-            .thenCompose(
-                compared ->
-                    untilSuccess(
-                        () ->
-                            user.client.keyspaceAsync(Rows.KEYSPACE).delete(Rows.bytes("unused"))))
+            .thenCompose(compared ->
+                untilSuccess(
+                    () -> user.client.keyspaceAsync(Rows.KEYSPACE).delete(Rows.bytes("unused"))))
             .thenRun(() -> {}));
   }
 
@@ -75,40 +73,35 @@ final class Auditor {
   private CompletionStage<List<Read>> scan(
       String keyspace, RequestOptions options, Read.Promise promise) {
     long began = run.now();
-    return untilSuccess(
-            () ->
-                user.client.keyspaceAsync(keyspace).with(options).scan(ScanRange.all()).remaining())
-        .thenApply(
-            page -> {
-              Map<String, Row> rows =
-                  page.rows().stream()
-                      .collect(Collectors.toMap(row -> Rows.text(row.key()), row -> row));
-              run.verdict.require(
-                  Rows.ALL.containsAll(rows.keySet()),
-                  () -> keyspace + " has a key that nobody wrote");
-              return Rows.ALL.stream()
-                  .map(
-                      key -> {
-                        Optional<Row> row = Optional.ofNullable(rows.get(key));
-                        return run.read(
-                            "a scan of " + keyspace,
-                            key,
-                            promise,
-                            began,
-                            row.map(Row::value),
-                            row.flatMap(Row::expiresAt));
-                      })
-                  .toList();
-            });
+    return untilSuccess(() ->
+            user.client.keyspaceAsync(keyspace).with(options).scan(ScanRange.all()).remaining())
+        .thenApply(page -> {
+          Map<String, Row> rows =
+              page.rows().stream()
+                  .collect(Collectors.toMap(row -> Rows.text(row.key()), row -> row));
+          run.verdict.require(
+              Rows.ALL.containsAll(rows.keySet()), () -> keyspace + " has a key that nobody wrote");
+          return Rows.ALL.stream()
+              .map(key -> {
+                Optional<Row> row = Optional.ofNullable(rows.get(key));
+                return run.read(
+                    "a scan of " + keyspace,
+                    key,
+                    promise,
+                    began,
+                    row.map(Row::value),
+                    row.flatMap(Row::expiresAt));
+              })
+              .toList();
+        });
   }
 
   private <T> CompletionStage<T> untilSuccess(Supplier<CompletionStage<T>> request) {
     return request
         .get()
-        .exceptionallyCompose(
-            failure -> {
-              run.verdict.trace(() -> "the audit failed: " + failure);
-              return user.sleep(RETRY_DELAY).thenCompose(awake -> untilSuccess(request));
-            });
+        .exceptionallyCompose(failure -> {
+          run.verdict.trace(() -> "the audit failed: " + failure);
+          return user.sleep(RETRY_DELAY).thenCompose(awake -> untilSuccess(request));
+        });
   }
 }

@@ -26,11 +26,10 @@ record DriverWatch(Host host, SimulatedProcess process, Triggers triggers) imple
       public CompletionStage<Batch> next() {
         boolean mayBeLast = isFenced;
         return own.next()
-            .thenCompose(
-                batch ->
-                    mayBeLast && batch.caughtUp()
-                        ? after(ConversionStep.LAST_BATCH).thenApply(done -> batch)
-                        : CompletableFuture.completedFuture(batch));
+            .thenCompose(batch ->
+                mayBeLast && batch.caughtUp()
+                    ? after(ConversionStep.LAST_BATCH).thenApply(done -> batch)
+                    : CompletableFuture.completedFuture(batch));
       }
 
       @Override

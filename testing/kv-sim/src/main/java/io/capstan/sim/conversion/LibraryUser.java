@@ -66,11 +66,10 @@ final class LibraryUser extends User {
       case 5 -> get(key, Read.Promise.SESSION);
       case 6 -> several(() -> get(StrongPlan.oneOf(Rows.ALL, random), Read.Promise.NOTHING));
       case 7 ->
-          several(
-              () ->
-                  get(
-                      StrongPlan.oneOf(Rows.ALL, random),
-                      StrongPlan.oneOf(List.of(Read.Promise.values()), random)));
+          several(() ->
+              get(
+                  StrongPlan.oneOf(Rows.ALL, random),
+                  StrongPlan.oneOf(List.of(Read.Promise.values()), random)));
       case 8 -> increment(StrongPlan.oneOf(Rows.COUNTERS, random), random);
       default -> transact(StrongPlan.oneOf(Rows.MIRRORED, random), random);
     };
@@ -161,14 +160,13 @@ final class LibraryUser extends User {
       boolean needsMode,
       RandomGenerator random) {
     return outcome
-        .thenAccept(
-            result -> {
-              if (result.equals(NOT_APPLIED)) {
-                write.refused();
-              } else {
-                acknowledged(write, versionOf(result));
-              }
-            })
+        .thenAccept(result -> {
+          if (result.equals(NOT_APPLIED)) {
+            write.refused();
+          } else {
+            acknowledged(write, versionOf(result));
+          }
+        })
         .exceptionallyCompose(failure -> failed(write, failure, needsMode, random));
   }
 
@@ -179,11 +177,10 @@ final class LibraryUser extends User {
       write.refused();
     }
     UnknownWrite.of(failure)
-        .ifPresent(
-            unknown -> {
-              run.count(Occurrence.UNKNOWN_OUTCOMES);
-              inBackground(retry(write, unknown, needsMode, random));
-            });
+        .ifPresent(unknown -> {
+          run.count(Occurrence.UNKNOWN_OUTCOMES);
+          inBackground(retry(write, unknown, needsMode, random));
+        });
     return done();
   }
 
@@ -218,26 +215,17 @@ final class LibraryUser extends User {
     long began = run.now();
     return keyspace(readOptions(promise))
         .get(Rows.bytes(key))
-        .thenAccept(
-            answer -> {
-              Optional<Value> row = answer.value();
-              run.record(
-                  run.read(
-                      name,
-                      key,
-                      promise,
-                      began,
-                      row.map(Value::bytes),
-                      row.flatMap(Value::expiresAt)));
-            })
-        .exceptionallyCompose(
-            failure -> {
-              requireExpected(
-                  failure,
-                  began,
-                  promise == Read.Promise.CURRENT || promise == Read.Promise.MAJORITY);
-              return done();
-            });
+        .thenAccept(answer -> {
+          Optional<Value> row = answer.value();
+          run.record(
+              run.read(
+                  name, key, promise, began, row.map(Value::bytes), row.flatMap(Value::expiresAt)));
+        })
+        .exceptionallyCompose(failure -> {
+          requireExpected(
+              failure, began, promise == Read.Promise.CURRENT || promise == Read.Promise.MAJORITY);
+          return done();
+        });
   }
 
   RequestOptions readOptions(Read.Promise promise) {

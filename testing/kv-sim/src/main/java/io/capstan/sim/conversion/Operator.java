@@ -64,26 +64,24 @@ final class Operator {
     Optional<ConversionPlan.Change> planned =
         run.plan.inRound(round, ConversionPlan.Change.class).findAny();
     return takeBreak()
-        .thenCompose(
-            done ->
-                planned
-                    .map(change -> change.isReadOnly() ? convertReadOnly(change) : convert(change))
-                    .orElseGet(User::done));
+        .thenCompose(done ->
+            planned
+                .map(change -> change.isReadOnly() ? convertReadOnly(change) : convert(change))
+                .orElseGet(User::done));
   }
 
   private CompletionStage<Void> convertReadOnly(ConversionPlan.Change change) {
     writableSince = Long.MAX_VALUE;
     return setReadOnly(true)
-        .thenCompose(
-            fenced -> {
-              long since = run.now();
-              run.count(Occurrence.READ_ONLY_PERIODS);
-              run.triggers.reached(ConversionStep.READ_ONLY, metadata.leader().host());
-              return takeBreak()
-                  .thenCompose(done -> convert(change))
-                  .thenCompose(done -> takeBreak())
-                  .thenRun(() -> run.ledger.wasReadOnly(since));
-            })
+        .thenCompose(fenced -> {
+          long since = run.now();
+          run.count(Occurrence.READ_ONLY_PERIODS);
+          run.triggers.reached(ConversionStep.READ_ONLY, metadata.leader().host());
+          return takeBreak()
+              .thenCompose(done -> convert(change))
+              .thenCompose(done -> takeBreak())
+              .thenRun(() -> run.ledger.wasReadOnly(since));
+        })
         .thenCompose(done -> setReadOnly(false))
         .thenRun(() -> writableSince = run.now());
   }
@@ -121,12 +119,11 @@ final class Operator {
     mayFail = hasTinyFeed;
     require(command);
     return awaitEnd()
-        .thenRun(
-            () -> {
-              if (hasTinyFeed && !isEventual()) {
-                metadata.alterFeed(Rows.KEYSPACE, 0, 0, /* previous= */ false);
-              }
-            });
+        .thenRun(() -> {
+          if (hasTinyFeed && !isEventual()) {
+            metadata.alterFeed(Rows.KEYSPACE, 0, 0, /* previous= */ false);
+          }
+        });
   }
 
   /** Returns the planned layout, or a similar one if the keyspace has that already. */

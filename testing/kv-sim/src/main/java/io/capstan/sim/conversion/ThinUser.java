@@ -90,27 +90,25 @@ final class ThinUser extends User {
             StrongPlan.oneOf(run.cluster.hosts(), random),
             header().setLevel(Level.LEVEL_SESSION).build(),
             operation.build())
-        .thenAccept(
-            response -> {
-              session = response.header().getSession();
-              Optional<GetResult> row =
-                  Optional.of(response.outcome().getGet()).filter(GetResult::getFound);
-              run.record(
-                  run.read(
-                      name,
-                      key,
-                      Read.Promise.SESSION,
-                      began,
-                      row.map(found -> found.getValue().toByteArray()),
-                      row.map(GetResult::getExpiresAtMillis)
-                          .filter(millis -> millis > 0)
-                          .map(Instant::ofEpochMilli)));
-            })
-        .exceptionallyCompose(
-            failure -> {
-              requireExpected(failure, began, false);
-              return done();
-            });
+        .thenAccept(response -> {
+          session = response.header().getSession();
+          Optional<GetResult> row =
+              Optional.of(response.outcome().getGet()).filter(GetResult::getFound);
+          run.record(
+              run.read(
+                  name,
+                  key,
+                  Read.Promise.SESSION,
+                  began,
+                  row.map(found -> found.getValue().toByteArray()),
+                  row.map(GetResult::getExpiresAtMillis)
+                      .filter(millis -> millis > 0)
+                      .map(Instant::ofEpochMilli)));
+        })
+        .exceptionallyCompose(failure -> {
+          requireExpected(failure, began, false);
+          return done();
+        });
   }
 
   private OperationHeader.Builder header() {
@@ -137,14 +135,13 @@ final class ThinUser extends User {
     CompletionStage<Void> attempt() {
       attempts++;
       return send()
-          .thenAccept(
-              response -> {
-                session = response.header().getSession();
-                acknowledged(write, versionOf(response.outcome()));
-                if (random.nextBoolean()) {
-                  inBackground(sleep(Nemesis.duration(random)).thenCompose(awake -> repeat()));
-                }
-              })
+          .thenAccept(response -> {
+            session = response.header().getSession();
+            acknowledged(write, versionOf(response.outcome()));
+            if (random.nextBoolean()) {
+              inBackground(sleep(Nemesis.duration(random)).thenCompose(awake -> repeat()));
+            }
+          })
           .exceptionallyCompose(this::failed);
     }
 

@@ -58,11 +58,10 @@ final class Triggers {
       run.plan
           .inRound(round, ConversionPlan.Requests.class)
           .filter(requests -> requests.at() == step)
-          .forEach(
-              requests ->
-                  run.users
-                      .get(requests.client())
-                      .enqueue(new SplittableRandom(requests.seed() + visit)));
+          .forEach(requests ->
+              run.users
+                  .get(requests.client())
+                  .enqueue(new SplittableRandom(requests.seed() + visit)));
       run.plan
           .inRound(round, ConversionPlan.Fault.class)
           .filter(fault -> fault.at() == step && visit == visitOf(fault))

@@ -56,11 +56,10 @@ abstract class User {
   private CompletableFuture<Void> reported(CompletionStage<Void> requests) {
     return requests
         .toCompletableFuture()
-        .exceptionallyCompose(
-            failure -> {
-              run.verdict.failed(failure);
-              return done();
-            });
+        .exceptionallyCompose(failure -> {
+          run.verdict.failed(failure);
+          return done();
+        });
   }
 
   final boolean isIdle() {

@@ -109,11 +109,10 @@ final class Application {
 
   /** Returns a stage that never fails. */
   CompletionStage<Void> toleratingFaults(CompletionStage<Void> calls) {
-    return calls.exceptionallyCompose(
-        failure -> {
-          requireExpected(failure);
-          return done();
-        });
+    return calls.exceptionallyCompose(failure -> {
+      requireExpected(failure);
+      return done();
+    });
   }
 
   private CompletionStage<Void> perform(Workload kind, RandomGenerator random) {
@@ -150,10 +149,9 @@ final class Application {
       case QUERY_AFTER_TRANSACTION ->
           writes
               .transact(TransactionBody::writeBlindly)
-              .thenCompose(
-                  ended ->
-                      Queries.any(this, random)
-                          .inPages(random.nextBoolean() ? Level.STRONG : Level.SESSION));
+              .thenCompose(ended ->
+                  Queries.any(this, random)
+                      .inPages(random.nextBoolean() ? Level.STRONG : Level.SESSION));
       case BOUNDED_QUERY -> Queries.any(this, random).bounded();
       case EVENTUAL_QUERY -> Queries.any(this, random).inPages(Level.EVENTUAL);
       case TOUCH -> writes.touch();
@@ -163,16 +161,14 @@ final class Application {
 
   /** Reads and overwrites every row in one transaction, until that succeeds. */
   void audit() {
-    enqueue(
-        () ->
-            new Writes(this, new SplittableRandom(values++))
-                .audit()
-                .thenAccept(
-                    succeeded -> {
-                      if (!succeeded) {
-                        audit();
-                      }
-                    }));
+    enqueue(() ->
+        new Writes(this, new SplittableRandom(values++))
+            .audit()
+            .thenAccept(succeeded -> {
+              if (!succeeded) {
+                audit();
+              }
+            }));
   }
 
   Optional<String> unfinished() {

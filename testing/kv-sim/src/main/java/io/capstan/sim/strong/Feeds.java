@@ -53,10 +53,8 @@ final class Feeds {
         random.nextInt(5) == 0 ? random.nextInt(1_000, 3_000) : Duration.ofDays(1).toMillis();
     this.isSmall = random.nextInt(5) == 0;
     Map<String, Integer> incarnations = new HashMap<>();
-    Keys.KEYSPACES.forEach(
-        name ->
-            incarnations.put(
-                name, run.cluster.metadata().state().keyspace(name, 0).getIncarnation()));
+    Keys.KEYSPACES.forEach(name ->
+        incarnations.put(name, run.cluster.metadata().state().keyspace(name, 0).getIncarnation()));
     this.check =
         new FeedCheck(
             run.history,
@@ -157,11 +155,10 @@ final class Feeds {
         Application.sequentially(
                 Keys.KEYSPACES,
                 name -> new Reads(scanner, random).scanAll(name).thenAccept(rows::addAll))
-            .thenRun(
-                () -> {
-                  scan = new Scan(rows, run.events.nowNanos());
-                  followers.forEach(Follower::catchUp);
-                });
+            .thenRun(() -> {
+              scan = new Scan(rows, run.events.nowNanos());
+              followers.forEach(Follower::catchUp);
+            });
     Futures.reportFailure(scanner.toleratingFaults(scanned).thenRun(() -> scanning = false));
   }
 }

@@ -83,10 +83,8 @@ public final class Nemesis {
     if (Kind.FAULTS.contains(kind)) {
       verdict.count(Count.FAULTS);
       verdict.count(Count.FAULTS_IN_BUILDS, cluster.isBuildingIndex() ? 1 : 0);
-      verdict.trace(
-          () ->
-              "fault %s for %d ms, aimed at %s or %s"
-                  .formatted(kind, time.toMillis(), host.id(), log));
+      verdict.trace(() ->
+          "fault %s for %d ms, aimed at %s or %s".formatted(kind, time.toMillis(), host.id(), log));
     }
     switch (kind) {
       case CRASH -> crash(host, time);

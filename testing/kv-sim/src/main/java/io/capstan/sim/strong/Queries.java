@@ -78,11 +78,10 @@ final class Queries {
     Call call = begin();
     return scanner
         .nextPage()
-        .thenCompose(
-            page -> {
-              check(call, level, claims(page));
-              return page.last() ? Application.done() : readPages(scanner, level);
-            });
+        .thenCompose(page -> {
+          check(call, level, claims(page));
+          return page.last() ? Application.done() : readPages(scanner, level);
+        });
   }
 
   /** Reads the first page at level BOUNDED. */
@@ -93,12 +92,10 @@ final class Queries {
         rows(Level.bounded(bound))
             .query(request, 0, null)
             .nextPage()
-            .thenAccept(
-                page -> {
-                  run.verdict.count(Count.BOUNDED_QUERIES);
-                  claims(page)
-                      .forEach(claim -> run.history.observedWithin(bound, bound, call, claim));
-                }));
+            .thenAccept(page -> {
+              run.verdict.count(Count.BOUNDED_QUERIES);
+              claims(page).forEach(claim -> run.history.observedWithin(bound, bound, call, claim));
+            }));
   }
 
   /** Reads all rows at level STRONG, as one snapshot. */
@@ -117,30 +114,28 @@ final class Queries {
     AsyncKeyspace rows = application.keyspace(keyspace);
     return countingBuilds(
         Snapshot.openAsync(Duration.ofMillis(random.nextInt(200, 8_000)), List.of(rows))
-            .thenCompose(
-                snapshot -> {
-                  int openedAt = run.history.position();
-                  long openedNanos = run.events.nowNanos();
-                  return readHeld(
-                          snapshot.scanner(rows, request, 0, null),
-                          claims -> {
-                            call.actions().addAll(claims);
-                            run.history.observed(call, call.actions(), openedAt, openedNanos);
-                          })
-                      .thenCompose(read -> snapshot.closeAsync());
-                }));
+            .thenCompose(snapshot -> {
+              int openedAt = run.history.position();
+              long openedNanos = run.events.nowNanos();
+              return readHeld(
+                      snapshot.scanner(rows, request, 0, null),
+                      claims -> {
+                        call.actions().addAll(claims);
+                        run.history.observed(call, call.actions(), openedAt, openedNanos);
+                      })
+                  .thenCompose(read -> snapshot.closeAsync());
+            }));
   }
 
   private CompletionStage<Void> readHeld(Scanner scanner, Consumer<List<Action>> check) {
     return Timers.on(application.process)
         .delay(Duration.ofMillis(random.nextInt(40)))
         .thenCompose(due -> scanner.nextPage())
-        .thenCompose(
-            page -> {
-              run.verdict.count(Count.HELD_QUERY_PAGES);
-              check.accept(claims(page));
-              return page.last() ? Application.done() : readHeld(scanner, check);
-            });
+        .thenCompose(page -> {
+          run.verdict.count(Count.HELD_QUERY_PAGES);
+          check.accept(claims(page));
+          return page.last() ? Application.done() : readHeld(scanner, check);
+        });
   }
 
   private Call begin() {
@@ -152,11 +147,10 @@ final class Queries {
   private List<Action> claims(ScanPage page) {
     List<QueryPages.Found> found =
         page.rows().stream()
-            .map(
-                row ->
-                    new QueryPages.Found(
-                        new String(row.key(), UTF_8),
-                        request.getKeysOnly() ? null : new String(row.value(), UTF_8)))
+            .map(row ->
+                new QueryPages.Found(
+                    new String(row.key(), UTF_8),
+                    request.getKeysOnly() ? null : new String(row.value(), UTF_8)))
             .toList();
     count(found);
     pagesRead++;
@@ -194,14 +188,13 @@ final class Queries {
   }
 
   private CompletionStage<Void> countingBuilds(CompletionStage<Void> calls) {
-    return calls.whenComplete(
-        (done, thrown) -> {
-          if (thrown != null
-              && Futures.unwrap(thrown) instanceof CapstanException error
-              && error.failure() == Failure.INDEX_BUILDING) {
-            run.verdict.count(Count.QUERIES_IN_BUILDS);
-          }
-        });
+    return calls.whenComplete((done, thrown) -> {
+      if (thrown != null
+          && Futures.unwrap(thrown) instanceof CapstanException error
+          && error.failure() == Failure.INDEX_BUILDING) {
+        run.verdict.count(Count.QUERIES_IN_BUILDS);
+      }
+    });
   }
 
   private AsyncKeyspace rows(Level level) {

@@ -54,15 +54,14 @@ final class Reads {
     Call call = application.begin();
     return keyspace(key.keyspace(), level)
         .get(key.bytes())
-        .thenApply(
-            answer -> {
-              Action.Read read = read(key, answer.value());
-              check(call, level, List.of(read));
-              if (level.equals(Level.SESSION)) {
-                application.session.get(call, read);
-              }
-              return read;
-            });
+        .thenApply(answer -> {
+          Action.Read read = read(key, answer.value());
+          check(call, level, List.of(read));
+          if (level.equals(Level.SESSION)) {
+            application.session.get(call, read);
+          }
+          return read;
+        });
   }
 
   /** Sends STRONG gets together, so that those for one node are packed. */
@@ -106,20 +105,19 @@ final class Reads {
         .keyspace(keys.get(0).keyspace())
         .with(RequestOptions.DEFAULT.withLevel(Level.bounded(bound)).withReceipt(withReceipt))
         .batchGet(Keys.bytes(keys))
-        .thenAccept(
-            answer -> {
-              run.verdict.count(Count.BOUNDED_READS);
-              Duration claimed =
-                  answer
-                      .receipt()
-                      .filter(Receipt::fromCache)
-                      .map(hit -> Duration.ofMillis(hit.served().getStalenessBoundMillis()))
-                      .orElse(bound);
-              run.verdict.require(
-                  claimed.compareTo(bound) <= 0, () -> "a receipt exceeds the bound of " + call);
-              reads(keys, answer.value())
-                  .forEach(read -> run.history.observedWithin(bound, claimed, call, read));
-            });
+        .thenAccept(answer -> {
+          run.verdict.count(Count.BOUNDED_READS);
+          Duration claimed =
+              answer
+                  .receipt()
+                  .filter(Receipt::fromCache)
+                  .map(hit -> Duration.ofMillis(hit.served().getStalenessBoundMillis()))
+                  .orElse(bound);
+          run.verdict.require(
+              claimed.compareTo(bound) <= 0, () -> "a receipt exceeds the bound of " + call);
+          reads(keys, answer.value())
+              .forEach(read -> run.history.observedWithin(bound, claimed, call, read));
+        });
   }
 
   CompletionStage<Void> scan(Level level) {
@@ -129,15 +127,14 @@ final class Reads {
     return keyspace(interval.keyspace(), level)
         .scan(interval.range())
         .nextPage()
-        .thenAccept(
-            page -> {
-              List<Action.Read> reads = interval.reads(page.rows(), page.last(), run.verdict);
-              if (run.plan.isUpgraded()) {
-                check(call, level, reads);
-              } else {
-                reads.forEach(read -> check(call, level, List.of(read)));
-              }
-            });
+        .thenAccept(page -> {
+          List<Action.Read> reads = interval.reads(page.rows(), page.last(), run.verdict);
+          if (run.plan.isUpgraded()) {
+            check(call, level, reads);
+          } else {
+            reads.forEach(read -> check(call, level, List.of(read)));
+          }
+        });
   }
 
   /** Reads all rows of a keyspace, which fit in one page, without checking them. */
@@ -155,23 +152,20 @@ final class Reads {
     return Snapshot.openAsync(
             Duration.ofMillis(random.nextInt(200, 8_000)),
             Keys.KEYSPACES.stream().map(application::keyspace).toList())
-        .thenCompose(
-            snapshot -> {
-              int openedAt = run.history.position();
-              long openedNanos = run.events.nowNanos();
-              return Application.sequentially(
-                      Keys.KEYSPACES,
-                      name ->
-                          scanHeld(snapshot, name)
-                              .thenAccept(
-                                  reads -> {
-                                    call.actions().addAll(reads);
-                                    run.history.observed(
-                                        call, call.actions(), openedAt, openedNanos);
-                                  }))
-                  .thenCompose(
-                      read -> random.nextBoolean() ? snapshot.closeAsync() : Application.done());
-            });
+        .thenCompose(snapshot -> {
+          int openedAt = run.history.position();
+          long openedNanos = run.events.nowNanos();
+          return Application.sequentially(
+                  Keys.KEYSPACES,
+                  name ->
+                      scanHeld(snapshot, name)
+                          .thenAccept(reads -> {
+                            call.actions().addAll(reads);
+                            run.history.observed(call, call.actions(), openedAt, openedNanos);
+                          }))
+              .thenCompose(
+                  read -> random.nextBoolean() ? snapshot.closeAsync() : Application.done());
+        });
   }
 
   private CompletionStage<List<Action.Read>> scanHeld(Snapshot snapshot, String keyspace) {
@@ -190,12 +184,11 @@ final class Reads {
     return Timers.on(application.process)
         .delay(Duration.ofMillis(random.nextInt(40)))
         .thenCompose(due -> scanner.nextPage())
-        .thenCompose(
-            page -> {
-              run.verdict.count(Count.HELD_SNAPSHOT_PAGES);
-              rows.addAll(page.rows());
-              return page.last() ? Application.done() : readPages(scanner, rows);
-            });
+        .thenCompose(page -> {
+          run.verdict.count(Count.HELD_SNAPSHOT_PAGES);
+          rows.addAll(page.rows());
+          return page.last() ? Application.done() : readPages(scanner, rows);
+        });
   }
 
   /** Reads the rows of a write of unknown outcome twice, as an application would to learn it. */
@@ -206,12 +199,11 @@ final class Reads {
         Stream.concat(keys.stream(), keys.stream()).toList(),
         key ->
             get(key, Level.SESSION)
-                .thenAccept(
-                    read -> {
-                      run.verdict.count(Count.READS_IN_DOUBT);
-                      reads.add(read);
-                      application.session.readInDoubt(write, reads);
-                    }));
+                .thenAccept(read -> {
+                  run.verdict.count(Count.READS_IN_DOUBT);
+                  reads.add(read);
+                  application.session.readInDoubt(write, reads);
+                }));
   }
 
   private void check(Call call, Level level, List<Action.Read> reads) {

@@ -39,12 +39,11 @@ final class Settlement {
   /** Checks the outcome. The stage never fails. */
   CompletionStage<Void> await(CompletionStage<WriteResult> outcome) {
     return outcome
-        .thenAccept(
-            result -> {
-              if (check(result)) {
-                application.session.wrote(call);
-              }
-            })
+        .thenAccept(result -> {
+          if (check(result)) {
+            application.session.wrote(call);
+          }
+        })
         .exceptionallyCompose(failure -> failed(Futures.unwrap(failure)));
   }
 
@@ -129,10 +128,9 @@ final class Settlement {
     history.observed(
         call,
         actions(Action.Add.class)
-            .filter(
-                add ->
-                    add.key().keyspace().equals(refusal.keyspace())
-                        && Arrays.equals(add.key().bytes(), refusal.key()))
+            .filter(add ->
+                add.key().keyspace().equals(refusal.keyspace())
+                    && Arrays.equals(add.key().bytes(), refusal.key()))
             .map(Action.OutOfBounds::new)
             .toList());
   }
@@ -143,33 +141,31 @@ final class Settlement {
         random.nextInt(4) > 0 ? new Reads(application, random).inDoubt(call) : Application.done();
     return application
         .toleratingFaults(reads)
-        .thenCompose(
-            read ->
-                switch (random.nextInt(5)) {
-                  case 0 -> Application.done().thenRun(write::forget);
-                  case 1 -> application.toleratingFaults(lookUp(write)).thenRun(write::forget);
-                  default ->
-                      await(
-                          application
-                              .keyspace(MetadataLog.PLAIN_KEYSPACE)
-                              .retry(write)
-                              .thenApply(Answer::value));
-                });
+        .thenCompose(read ->
+            switch (random.nextInt(5)) {
+              case 0 -> Application.done().thenRun(write::forget);
+              case 1 -> application.toleratingFaults(lookUp(write)).thenRun(write::forget);
+              default ->
+                  await(
+                      application
+                          .keyspace(MetadataLog.PLAIN_KEYSPACE)
+                          .retry(write)
+                          .thenApply(Answer::value));
+            });
   }
 
   private CompletionStage<Void> lookUp(UnknownWrite write) {
     return application
         .client
         .outcome(write.requestId())
-        .thenAccept(
-            outcome -> {
-              verdict.count(Count.OUTCOME_LOOKUPS);
-              if (outcome instanceof WriteOutcome.Done done) {
-                var unused = check(done.result());
-              } else if (outcome instanceof WriteOutcome.Never) {
-                history.refused(call);
-              }
-            });
+        .thenAccept(outcome -> {
+          verdict.count(Count.OUTCOME_LOOKUPS);
+          if (outcome instanceof WriteOutcome.Done done) {
+            var unused = check(done.result());
+          } else if (outcome instanceof WriteOutcome.Never) {
+            history.refused(call);
+          }
+        });
   }
 
   private <A extends Action> Stream<A> actions(Class<A> kind) {

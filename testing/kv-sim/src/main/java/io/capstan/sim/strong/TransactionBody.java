@@ -79,11 +79,10 @@ final class TransactionBody {
     List<Key> pair = application.run.accounts.some(2, random);
     long amount = random.nextLong(1, 6);
     CompletionStage<Void> read = random.nextInt(4) == 0 ? get(pair.get(0)) : Application.done();
-    return read.thenRun(
-        () -> {
-          add(pair.get(0), -amount, Bounds.atLeast(-BALANCE_MAX), Duration.ZERO);
-          add(pair.get(1), amount, Bounds.NONE, Duration.ZERO);
-        });
+    return read.thenRun(() -> {
+      add(pair.get(0), -amount, Bounds.atLeast(-BALANCE_MAX), Duration.ZERO);
+      add(pair.get(1), amount, Bounds.NONE, Duration.ZERO);
+    });
   }
 
   CompletionStage<Void> scanAndWrite() {
@@ -110,12 +109,11 @@ final class TransactionBody {
   CompletionStage<Void> readOnly() {
     return readAny()
         .thenCompose(first -> readAny())
-        .thenRun(
-            () -> {
-              if (random.nextInt(4) == 0) {
-                throw new Abort();
-              }
-            });
+        .thenRun(() -> {
+          if (random.nextInt(4) == 0) {
+            throw new Abort();
+          }
+        });
   }
 
   CompletionStage<Void> audit() {
@@ -137,25 +135,23 @@ final class TransactionBody {
 
   private CompletionStage<Void> getAll(List<Key> rows) {
     return tx.getAll(rows.get(0).keyspace(), Keys.bytes(rows))
-        .thenAccept(
-            values -> {
-              for (int i = 0; i < rows.size(); i++) {
-                actions.add(
-                    new Action.Read(
-                        rows.get(i),
-                        values.get(i).map(bytes -> new String(bytes, UTF_8)).orElse(null)));
-              }
-            });
+        .thenAccept(values -> {
+          for (int i = 0; i < rows.size(); i++) {
+            actions.add(
+                new Action.Read(
+                    rows.get(i),
+                    values.get(i).map(bytes -> new String(bytes, UTF_8)).orElse(null)));
+          }
+        });
   }
 
   private CompletionStage<Void> scan() {
     KeyInterval interval = KeyInterval.around(keys.one(random), keys, random).varied(random);
     return tx.scan(interval.keyspace(), interval.range())
-        .thenAccept(
-            rows -> {
-              application.run.verdict.count(Count.RANGE_READS);
-              actions.addAll(interval.reads(rows, true, application.run.verdict));
-            });
+        .thenAccept(rows -> {
+          application.run.verdict.count(Count.RANGE_READS);
+          actions.addAll(interval.reads(rows, true, application.run.verdict));
+        });
   }
 
   private void write(Key key) {

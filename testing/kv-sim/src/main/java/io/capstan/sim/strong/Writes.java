@@ -82,11 +82,9 @@ final class Writes {
   private CompletionStage<Void> settleEach(Map<Call, CompletionStage<WriteResult>> results) {
     return application
         .toleratingFaults(Application.allOf(results.values()))
-        .thenCompose(
-            ended ->
-                Application.sequentially(
-                    List.copyOf(results.entrySet()),
-                    sent -> settle(sent.getKey(), sent.getValue())));
+        .thenCompose(ended ->
+            Application.sequentially(
+                List.copyOf(results.entrySet()), sent -> settle(sent.getKey(), sent.getValue())));
   }
 
   private CompletionStage<WriteResult> put(Key key, Call call, RequestOptions options) {
@@ -108,15 +106,14 @@ final class Writes {
     Key key = run.keys.registers().one(random);
     return new Reads(application, random)
         .get(key, Level.SESSION)
-        .thenCompose(
-            read -> {
-              Call call = application.begin();
-              return settle(
-                  call,
-                  keyspace(key, call)
-                      .compareAndSet(key.bytes(), expect(read, call), newValue(key, call), ttl)
-                      .thenApply(answer -> new WriteResult.CompareAndSet(answer.value())));
-            });
+        .thenCompose(read -> {
+          Call call = application.begin();
+          return settle(
+              call,
+              keyspace(key, call)
+                  .compareAndSet(key.bytes(), expect(read, call), newValue(key, call), ttl)
+                  .thenApply(answer -> new WriteResult.CompareAndSet(answer.value())));
+        });
   }
 
   CompletionStage<Void> increment() {
@@ -167,11 +164,10 @@ final class Writes {
     Call call = application.begin();
     interval.keys().forEach(each -> call.actions().add(new Action.Write(each, null, 0)));
     return finish(keyspace(key, call).deleteRange(interval.range()))
-        .thenRun(
-            () -> {
-              run.verdict.count(Count.RANGE_DELETES);
-              run.commits.rangeDeleted(call);
-            });
+        .thenRun(() -> {
+          run.verdict.count(Count.RANGE_DELETES);
+          run.commits.rangeDeleted(call);
+        });
   }
 
   private static CompletionStage<Void> finish(RangeDeletion deletion) {

@@ -54,14 +54,13 @@ enum ConversionBug implements Substitutes {
     public MemberCalls memberCalls(MemberCalls own) {
       return (member, call, timeout) ->
           own.call(member, call, timeout)
-              .thenApply(
-                  reply -> {
-                    var reduced = reply.toBuilder();
-                    if (member.getId().equals("n1")) {
-                      reduced.getEventualBuilder().clearWhole().clearChanged().clearMore();
-                    }
-                    return reduced.build();
-                  });
+              .thenApply(reply -> {
+                var reduced = reply.toBuilder();
+                if (member.getId().equals("n1")) {
+                  reduced.getEventualBuilder().clearWhole().clearChanged().clearMore();
+                }
+                return reduced.build();
+              });
     }
   },
 

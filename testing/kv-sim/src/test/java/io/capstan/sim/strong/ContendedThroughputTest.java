@@ -63,12 +63,11 @@ class ContendedThroughputTest {
   @ValueSource(ints = {4, 80})
   void contendedTransfersOutrunOneClient(int roundMillis) {
     Work transfer =
-        transaction(
-            (tx, random) -> {
-              int from = random.nextInt(10);
-              int to = (from + random.nextInt(1, 10)) % 10;
-              return rewrite(tx, from).thenCompose(done -> rewrite(tx, to));
-            });
+        transaction((tx, random) -> {
+          int from = random.nextInt(10);
+          int to = (from + random.nextInt(1, 10)) % 10;
+          return rewrite(tx, from).thenCompose(done -> rewrite(tx, to));
+        });
     Result alone = new Run(Duration.ofMillis(roundMillis), transfer).measure(1, 100);
     Result many = new Run(Duration.ofMillis(roundMillis), transfer).measure(64, 500);
 
@@ -90,13 +89,12 @@ class ContendedThroughputTest {
   @Test
   void boundedIncrementsShareEntries() {
     Work transfer =
-        transaction(
-            (tx, random) -> {
-              int from = random.nextInt(10);
-              tx.increment(KEYSPACE, KEYS.get(from), -1, Bounds.atLeast(-1_000_000));
-              tx.increment(KEYSPACE, KEYS.get((from + random.nextInt(1, 10)) % 10), 1);
-              return CompletableFuture.allOf();
-            });
+        transaction((tx, random) -> {
+          int from = random.nextInt(10);
+          tx.increment(KEYSPACE, KEYS.get(from), -1, Bounds.atLeast(-1_000_000));
+          tx.increment(KEYSPACE, KEYS.get((from + random.nextInt(1, 10)) % 10), 1);
+          return CompletableFuture.allOf();
+        });
     Result result = new Run(ROUND, transfer).measure(64, 600);
 
     assertTrue(result.failures == 0 && result.entries < 0.2, result::toString);

@@ -29,11 +29,10 @@ final class LateLocalViews implements Substitutes {
           if (method.getName().equals("openView") && arguments[0] == ReadView.Mode.WATCHING) {
             return own.log()
                 .readPoint(Level.LEVEL_EVENTUAL, 0, 0, NO_DEADLINE, QueueLimit.NO_KEYSPACE)
-                .thenCompose(
-                    local ->
-                        local.byLeader()
-                            ? own.rows().openView(ReadView.Mode.WATCHING)
-                            : late(own, CHECKS_PER_SHARD_ID * own.shard().getId()));
+                .thenCompose(local ->
+                    local.byLeader()
+                        ? own.rows().openView(ReadView.Mode.WATCHING)
+                        : late(own, CHECKS_PER_SHARD_ID * own.shard().getId()));
           }
           try {
             return method.invoke(own.rows(), arguments);
@@ -51,10 +50,9 @@ final class LateLocalViews implements Substitutes {
     return follower
         .log()
         .followerReadPoint(NO_DEADLINE, QueueLimit.NO_KEYSPACE)
-        .thenCompose(
-            point ->
-                repeats > 0
-                    ? late(follower, repeats - 1)
-                    : follower.rows().openView(ReadView.Mode.PIVOT));
+        .thenCompose(point ->
+            repeats > 0
+                ? late(follower, repeats - 1)
+                : follower.rows().openView(ReadView.Mode.PIVOT));
   }
 }

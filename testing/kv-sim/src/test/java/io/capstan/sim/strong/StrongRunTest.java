@@ -176,10 +176,9 @@ class StrongRunTest {
   private static StrongPlan withoutQueries(StrongPlan plan) {
     return plan.with(
         plan.steps().stream()
-            .filter(
-                step ->
-                    !(step instanceof StrongPlan.Request request
-                        && Workload.QUERIES.contains(request.kind())))
+            .filter(step ->
+                !(step instanceof StrongPlan.Request request
+                    && Workload.QUERIES.contains(request.kind())))
             .toList());
   }
 

@@ -29,11 +29,9 @@ final class UnseenOverwrites implements Substitutes {
 
   private static boolean isWritingRows() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getClassName().endsWith(".PendingRows")
-                            && frame.getMethodName().equals("add")));
+        .walk(frames ->
+            frames.anyMatch(frame ->
+                frame.getClassName().endsWith(".PendingRows")
+                    && frame.getMethodName().equals("add")));
   }
 }

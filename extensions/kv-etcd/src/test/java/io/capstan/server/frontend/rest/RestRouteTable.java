@@ -12,13 +12,12 @@ public final class RestRouteTable {
 
   public static List<HttpRoute> all() {
     return Stream.of(Route.values())
-        .map(
-            route ->
-                new HttpRoute(
-                    route.method,
-                    route.template,
-                    route.parameters(),
-                    route == Route.ENSURE_KEYSPACE ? KeyspaceParser.FIELDS : BatchItem.FIELDS))
+        .map(route ->
+            new HttpRoute(
+                route.method,
+                route.template,
+                route.parameters(),
+                route == Route.ENSURE_KEYSPACE ? KeyspaceParser.FIELDS : BatchItem.FIELDS))
         .toList();
   }
 }

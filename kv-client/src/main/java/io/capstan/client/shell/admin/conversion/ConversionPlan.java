@@ -102,9 +102,8 @@ public final class ConversionPlan {
       lines.add(usesHeading());
       refused
           .ageMillis()
-          .forEach(
-              (use, age) ->
-                  lines.add("  %s, %s ago".formatted(use.description(), Durations.brief(age))));
+          .forEach((use, age) ->
+              lines.add("  %s, %s ago".formatted(use.description(), Durations.brief(age))));
     }
     return lines;
   }

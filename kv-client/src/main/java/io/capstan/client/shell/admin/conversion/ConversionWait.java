@@ -128,12 +128,11 @@ public final class ConversionWait {
         keyspaces.stream()
             .filter(each -> each.getIncarnation() == source.getIncarnation())
             .findAny()
-            .orElseThrow(
-                () ->
-                    CommandFailed.unknown(
-                        "the outcome of %s is unknown, because the keyspace has since been dropped or replaced"
-                            .formatted(subject),
-                        "see: kv keyspace list"))
+            .orElseThrow(() ->
+                CommandFailed.unknown(
+                    "the outcome of %s is unknown, because the keyspace has since been dropped or replaced"
+                        .formatted(subject),
+                    "see: kv keyspace list"))
             .getConversion();
     if (now.getId() != conversion.getId()) {
       throw CommandFailed.refused(
@@ -160,11 +159,10 @@ public final class ConversionWait {
         client
             .admin()
             .nodeStatus(node.getId(), request)
-            .thenAccept(
-                status ->
-                    status.getConversionsList().stream()
-                        .filter(each -> each.getId() == conversion.getId())
-                        .forEach(each -> progress = each))
+            .thenAccept(status ->
+                status.getConversionsList().stream()
+                    .filter(each -> each.getId() == conversion.getId())
+                    .forEach(each -> progress = each))
             .toCompletableFuture());
   }
 

@@ -96,13 +96,12 @@ public record BuildWait(
     return all.stream()
         .filter(each -> each.getDefinition().equals(index.getDefinition()))
         .findFirst()
-        .or(
-            () -> {
-              throw CommandFailed.refused(
-                  "index \"%s\" was dropped during its build"
-                      .formatted(index.getDefinition().getName()),
-                  "see: kv index list");
-            });
+        .or(() -> {
+          throw CommandFailed.refused(
+              "index \"%s\" was dropped during its build"
+                  .formatted(index.getDefinition().getName()),
+              "see: kv index list");
+        });
   }
 
   private static CommandFailed silent(IndexStatus index, String keyspace) {

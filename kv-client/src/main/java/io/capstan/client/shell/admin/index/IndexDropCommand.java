@@ -68,13 +68,12 @@ final class IndexDropCommand implements Callable<Integer> {
     return admin
         .dropIndex(keyspace, name, admin.deadline())
         .thenApply(done -> true)
-        .exceptionally(
-            thrown -> {
-              CapstanException cause = CapstanException.from(thrown);
-              if (ifExists && cause.failure() == Failure.INDEX_UNKNOWN) {
-                return false;
-              }
-              throw cause;
-            });
+        .exceptionally(thrown -> {
+          CapstanException cause = CapstanException.from(thrown);
+          if (ifExists && cause.failure() == Failure.INDEX_UNKNOWN) {
+            return false;
+          }
+          throw cause;
+        });
   }
 }

@@ -51,10 +51,9 @@ final class IndexListCommand implements Callable<Integer> {
         .flatMap(index -> index.getSilentShardsList().stream())
         .distinct()
         .sorted()
-        .forEach(
-            shard ->
-                terminal.warn(
-                    "the leader of shard %d has not reported; see: kv status".formatted(shard)));
+        .forEach(shard ->
+            terminal.warn(
+                "the leader of shard %d has not reported; see: kv status".formatted(shard)));
     return Exit.OK.code();
   }
 }

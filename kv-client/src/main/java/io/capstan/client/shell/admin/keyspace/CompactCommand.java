@@ -106,27 +106,25 @@ public final class CompactCommand implements Callable<Integer> {
     return client
         .admin()
         .nodeStatus(id)
-        .thenApply(
-            status ->
-                status.hasCompaction() && status.getCompaction().getId() == started
-                    ? status.getCompaction()
-                    : failed("the node restarted or began another compaction"));
+        .thenApply(status ->
+            status.hasCompaction() && status.getCompaction().getId() == started
+                ? status.getCompaction()
+                : failed("the node restarted or began another compaction"));
   }
 
   /** Turns a failure that concerns only one node into a result, so that the others still run. */
   private static CompletionStage<Compaction> orFailed(CompletionStage<Compaction> call) {
-    return call.exceptionallyCompose(
-        thrown -> {
-          CapstanException cause = CapstanException.from(thrown);
-          if (cause.failure() == Failure.VERSION_UNSUPPORTED) {
-            return CompletableFuture.completedFuture(
-                failed(
-                    "the node runs an earlier release, which cannot compact on request; upgrade it"));
-          }
-          return cause.failure() == Failure.UNAVAILABLE
-              ? CompletableFuture.completedFuture(failed(cause.error().getMessage()))
-              : CompletableFuture.failedFuture(cause);
-        });
+    return call.exceptionallyCompose(thrown -> {
+      CapstanException cause = CapstanException.from(thrown);
+      if (cause.failure() == Failure.VERSION_UNSUPPORTED) {
+        return CompletableFuture.completedFuture(
+            failed(
+                "the node runs an earlier release, which cannot compact on request; upgrade it"));
+      }
+      return cause.failure() == Failure.UNAVAILABLE
+          ? CompletableFuture.completedFuture(failed(cause.error().getMessage()))
+          : CompletableFuture.failedFuture(cause);
+    });
   }
 
   private static Compaction failed(String reason) {

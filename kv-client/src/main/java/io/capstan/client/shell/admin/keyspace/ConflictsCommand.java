@@ -80,11 +80,10 @@ public final class ConflictsCommand extends CommandGroup {
           flags.ask(terminal, (CapstanClient client) -> request.apply(client.conflicts(keyspace)));
       found
           .silent()
-          .forEach(
-              (node, failure) ->
-                  terminal.warn(
-                      "cannot read the conflict journal of %s, so results may be incomplete: %s"
-                          .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
+          .forEach((node, failure) ->
+              terminal.warn(
+                  "cannot read the conflict journal of %s, so results may be incomplete: %s"
+                      .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
       return found;
     }
   }

@@ -72,16 +72,15 @@ public final class HotCommand implements Callable<Integer> {
 
   private static List<Hot> hottest(Map<String, List<HotKey>> byNode) {
     Map<HotKey, Hot> all = new LinkedHashMap<>();
-    byNode.forEach(
-        (node, keys) -> {
-          for (HotKey each : keys) {
-            all.computeIfAbsent(
-                    each.toBuilder().clearRequestsPerSecond().build(),
-                    key -> new Hot(key, new TreeMap<>()))
-                .byNode()
-                .put(node, each.getRequestsPerSecond());
-          }
-        });
+    byNode.forEach((node, keys) -> {
+      for (HotKey each : keys) {
+        all.computeIfAbsent(
+                each.toBuilder().clearRequestsPerSecond().build(),
+                key -> new Hot(key, new TreeMap<>()))
+            .byNode()
+            .put(node, each.getRequestsPerSecond());
+      }
+    });
     return all.values().stream()
         .sorted(Comparator.comparingLong(Hot::total).reversed())
         .limit(SHOWN_MAX)

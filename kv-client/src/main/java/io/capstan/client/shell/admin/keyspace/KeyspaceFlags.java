@@ -93,16 +93,14 @@ final class KeyspaceFlags {
   KeyspaceDefinition definition(String name) {
     var permanent = CreateKeyspaceRequest.newBuilder().setName(name);
     var options = AlterKeyspaceRequest.newBuilder();
-    flags.forEach(
-        (option, flag) -> {
-          Object given = flag.getValue();
-          if (given instanceof Retention history) {
-            permanent.setHistory(history);
-          } else if (given != null) {
-            OptionValues.set(
-                option, option.isPermanent() ? permanent : options, value(option, given));
-          }
-        });
+    flags.forEach((option, flag) -> {
+      Object given = flag.getValue();
+      if (given instanceof Retention history) {
+        permanent.setHistory(history);
+      } else if (given != null) {
+        OptionValues.set(option, option.isPermanent() ? permanent : options, value(option, given));
+      }
+    });
     return new KeyspaceDefinition(permanent.build(), options.build());
   }
 

@@ -135,16 +135,15 @@ final class KeyspaceText {
   /** Returns the named keyspace, or throws KEYSPACE_UNKNOWN and suggests a similar name. */
   static Keyspace require(ClusterView view, String name) {
     return view.keyspace(name)
-        .orElseThrow(
-            () -> {
-              List<String> names = view.keyspaces().stream().map(Keyspace::getName).toList();
-              String suggestion =
-                  Spelling.nearest(name, names)
-                      .map(similar -> "; did you mean \"" + similar + "\"?")
-                      .orElse("");
-              return CapstanException.of(
-                  Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\"" + suggestion);
-            });
+        .orElseThrow(() -> {
+          List<String> names = view.keyspaces().stream().map(Keyspace::getName).toList();
+          String suggestion =
+              Spelling.nearest(name, names)
+                  .map(similar -> "; did you mean \"" + similar + "\"?")
+                  .orElse("");
+          return CapstanException.of(
+              Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\"" + suggestion);
+        });
   }
 
   private static void printJson(Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSize size) {

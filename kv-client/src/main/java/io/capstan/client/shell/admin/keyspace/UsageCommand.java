@@ -153,13 +153,12 @@ public final class UsageCommand implements Callable<Integer> {
     var run = new UsageRun(client, view, KeyspaceText.require(view, keyspace), request);
     var totals = new UsageTotals(MEMORY_BYTES);
     try (var progress = new ProgressLine(terminal)) {
-      run.forEachPage(
-          page -> {
-            page.getGroupsList().forEach(totals::add);
-            UsageGroup total = totals.total();
-            progress.show(
-                "%s rows, %s so far".formatted(rows(total), ByteSizes.text(total.getBytes())));
-          });
+      run.forEachPage(page -> {
+        page.getGroupsList().forEach(totals::add);
+        UsageGroup total = totals.total();
+        progress.show(
+            "%s rows, %s so far".formatted(rows(total), ByteSizes.text(total.getBytes())));
+      });
     }
     return totals;
   }

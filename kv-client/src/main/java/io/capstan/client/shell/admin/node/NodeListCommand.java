@@ -103,12 +103,10 @@ final class NodeListCommand implements Callable<Integer> {
           "release " + member.report().release() + ", commit " + member.report().commit();
       builds.computeIfAbsent(build, key -> new ArrayList<>()).add(member.node().getId());
     }
-    builds.forEach(
-        (build, nodes) ->
-            terminal
-                .out()
-                .println(
-                    build + ": " + (builds.size() == 1 ? "all nodes" : String.join(", ", nodes))));
+    builds.forEach((build, nodes) ->
+        terminal
+            .out()
+            .println(build + ": " + (builds.size() == 1 ? "all nodes" : String.join(", ", nodes))));
   }
 
   private void printJson(Member member) {
@@ -139,14 +137,13 @@ final class NodeListCommand implements Callable<Integer> {
       reports.put(node.getId(), NodeReport.fetch(client.admin(), node.getId()));
     }
     return CompletableFuture.allOf(reports.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              List<Member> members = new ArrayList<>();
-              reports.forEach((id, report) -> members.add(member(view, id, report.join())));
-              String moves =
-                  view.movesLeft().none() ? "no moves in progress" : view.movesLeft().toString();
-              return new Members(members, moves, view.toProto().getRecoveriesList());
-            });
+        .thenApply(done -> {
+          List<Member> members = new ArrayList<>();
+          reports.forEach((id, report) -> members.add(member(view, id, report.join())));
+          String moves =
+              view.movesLeft().none() ? "no moves in progress" : view.movesLeft().toString();
+          return new Members(members, moves, view.toProto().getRecoveriesList());
+        });
   }
 
   private static Member member(ClusterView view, String id, NodeReport report) {

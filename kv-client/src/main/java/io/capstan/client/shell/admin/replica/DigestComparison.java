@@ -75,19 +75,18 @@ record DigestComparison(
 
   void printTable(PrintStream out) {
     var table = new Table("SHARD", "NODE", "LOG INDEX", "ROWS", "SHA-256", "");
-    shards.forEach(
-        (shard, replicas) -> {
-          String verdict = equal(replicas) ? "EQUAL" : "DIFFERENT";
-          for (Replica replica : replicas) {
-            table.row(
-                shard,
-                replica.node(),
-                replica.digest().getLogIndex(),
-                replica.digest().getRows(),
-                sha256(replica).substring(0, Math.min(SHOWN_HEX_DIGITS, sha256(replica).length())),
-                verdict);
-          }
-        });
+    shards.forEach((shard, replicas) -> {
+      String verdict = equal(replicas) ? "EQUAL" : "DIFFERENT";
+      for (Replica replica : replicas) {
+        table.row(
+            shard,
+            replica.node(),
+            replica.digest().getLogIndex(),
+            replica.digest().getRows(),
+            sha256(replica).substring(0, Math.min(SHOWN_HEX_DIGITS, sha256(replica).length())),
+            verdict);
+      }
+    });
     missing.forEach(
         absent -> table.row(absent.shard(), absent.node(), "-", "-", "-", NOT_COMPARED));
     table.print(out);

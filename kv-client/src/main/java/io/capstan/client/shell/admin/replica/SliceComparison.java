@@ -38,12 +38,11 @@ record SliceComparison(
       }
     }
     Set<Integer> different = new TreeSet<>();
-    digests.forEach(
-        (slice, each) -> {
-          if (each.size() > 1) {
-            different.add(slice);
-          }
-        });
+    digests.forEach((slice, each) -> {
+      if (each.size() > 1) {
+        different.add(slice);
+      }
+    });
     return new SliceComparison(rows, digests.size(), different, missing(reportedBy, view));
   }
 

@@ -69,10 +69,9 @@ public final class ChangeOutcome {
         .map(Node::getRegion)
         .distinct()
         .filter(region -> lacksCount(region, cluster))
-        .map(
-            region ->
-                "region %s will hold only voters; for EVENTUAL data and local quorums, run afterward: kv admin replication %s=N"
-                    .formatted(region, region))
+        .map(region ->
+            "region %s will hold only voters; for EVENTUAL data and local quorums, run afterward: kv admin replication %s=N"
+                .formatted(region, region))
         .toList();
   }
 

@@ -53,20 +53,17 @@ public final class ClockCommand implements Callable<Integer> {
     Map<Integer, ShardStatus> latest = new TreeMap<>();
     nodes.responses().values().stream()
         .flatMap(node -> node.getShardsList().stream())
-        .forEach(
-            shard ->
-                latest.merge(
-                    shard.getShard(),
-                    shard,
-                    (a, b) -> a.getAppliedIndex() >= b.getAppliedIndex() ? a : b));
+        .forEach(shard ->
+            latest.merge(
+                shard.getShard(),
+                shard,
+                (a, b) -> a.getAppliedIndex() >= b.getAppliedIndex() ? a : b));
     if (flags.json()) {
       latest.values().forEach(this::printJson);
     } else {
       Table table = new Table("SHARD", "AHEAD BY");
-      latest.forEach(
-          (id, shard) ->
-              table.row(
-                  id, String.format(Locale.ROOT, "%,d s", shard.getTimeAheadMillis() / 1000)));
+      latest.forEach((id, shard) ->
+          table.row(id, String.format(Locale.ROOT, "%,d s", shard.getTimeAheadMillis() / 1000)));
       table.print(terminal.out());
     }
     return Exit.OK.code();

@@ -109,8 +109,7 @@ public record MoveProgress(AdminFlags flags, Terminal terminal) {
         .ifPresent(running -> terminal.say(ShardText.describe(running, nodes)));
     nodes
         .responses()
-        .forEach(
-            (id, status) ->
-                OperationText.lines(id, status.getOperationsList()).forEach(terminal::say));
+        .forEach((id, status) ->
+            OperationText.lines(id, status.getOperationsList()).forEach(terminal::say));
   }
 }

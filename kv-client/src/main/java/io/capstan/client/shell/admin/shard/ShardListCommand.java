@@ -52,12 +52,11 @@ final class ShardListCommand implements Callable<Integer> {
     Map<Integer, ShardUsage> usages = ShardUsages.of(nodes.responses().values());
     List<Line> lines =
         ShardText.inSliceOrder(nodes.view().shards()).stream()
-            .map(
-                shard ->
-                    new Line(
-                        shard,
-                        ShardText.leader(ShardText.replicas(shard.getId(), nodes)),
-                        Optional.ofNullable(usages.get(shard.getId()))))
+            .map(shard ->
+                new Line(
+                    shard,
+                    ShardText.leader(ShardText.replicas(shard.getId(), nodes)),
+                    Optional.ofNullable(usages.get(shard.getId()))))
             .toList();
     if (flags.json()) {
       lines.forEach(line -> JsonWriter.print(terminal.out(), json -> write(json, line, nodes)));

@@ -98,19 +98,17 @@ final class ShardPlanText {
     }
     plan.getShardsList().stream()
         .filter(shard -> shard.getSlices() == 0)
-        .forEach(
-            shard ->
-                notes.add(
-                    "Shard %d remains without slices: initial shards are never removed."
-                        .formatted(shard.getId())));
+        .forEach(shard ->
+            notes.add(
+                "Shard %d remains without slices: initial shards are never removed."
+                    .formatted(shard.getId())));
     view.nodes().stream()
         .filter(this::isSpare)
         .map(Node::getId)
-        .forEach(
-            id ->
-                notes.add(
-                    "%s is a spare and gets nothing. To use it, first run: kv admin node add %s"
-                        .formatted(id, id)));
+        .forEach(id ->
+            notes.add(
+                "%s is a spare and gets nothing. To use it, first run: kv admin node add %s"
+                    .formatted(id, id)));
     if (plan.getMigrationsCount() > 0) {
       notes.addAll(consequences());
     }

@@ -119,14 +119,13 @@ final class SlowSummary {
   /** Names the nodes whose machines have no CPU to spare at present. */
   static Optional<String> busyMachines(Map<String, GetNodeStatusResponse> statuses) {
     List<String> busy = new ArrayList<>();
-    statuses.forEach(
-        (node, status) -> {
-          List<ResourceSample> samples = status.getResourcesList();
-          float cpu = samples.isEmpty() ? 0 : samples.get(samples.size() - 1).getMachineCpu();
-          if (cpu >= BUSY_CPU) {
-            busy.add("%s (%d%%)".formatted(node, Math.round(100 * cpu)));
-          }
-        });
+    statuses.forEach((node, status) -> {
+      List<ResourceSample> samples = status.getResourcesList();
+      float cpu = samples.isEmpty() ? 0 : samples.get(samples.size() - 1).getMachineCpu();
+      if (cpu >= BUSY_CPU) {
+        busy.add("%s (%d%%)".formatted(node, Math.round(100 * cpu)));
+      }
+    });
     return busy.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -137,20 +136,17 @@ final class SlowSummary {
   /** Explains an empty list, given the statuses of at least one node that records slow requests. */
   static String nothingRecorded(Map<String, GetNodeStatusResponse> statuses) {
     Map<String, List<String>> nodes = new TreeMap<>();
-    statuses.forEach(
-        (node, status) -> {
-          long micros = status.getSlowRequestMicros();
-          nodes
-              .computeIfAbsent(
-                  micros == 0 ? "off" : StageText.millis(micros), k -> new ArrayList<>())
-              .add(node);
-        });
+    statuses.forEach((node, status) -> {
+      long micros = status.getSlowRequestMicros();
+      nodes
+          .computeIfAbsent(micros == 0 ? "off" : StageText.millis(micros), k -> new ArrayList<>())
+          .add(node);
+    });
     String thresholds =
         nodes.entrySet().stream()
-            .map(
-                each ->
-                    each.getKey()
-                        + (nodes.size() == 1 ? "" : " on " + String.join(", ", each.getValue())))
+            .map(each ->
+                each.getKey()
+                    + (nodes.size() == 1 ? "" : " on " + String.join(", ", each.getValue())))
             .collect(Collectors.joining("; "));
     return "The threshold is %s. To change it for a while, run: kv admin setting log-slow-requests=5ms --for 10m"
         .formatted(thresholds);

@@ -166,12 +166,11 @@ public final class ExportCommand implements Callable<Integer> {
     }
     var plan = ExportVerifier.plan(format, formats.dialect(format));
     try (NormalizedInput export = NormalizedInput.open(file, Encoding.BYTES)) {
-      return read(
-          (rows, pages, meter) -> {
-            InstantSource clock = rows.clusterClock().toCompletableFuture().join();
-            var comparison = ExportVerifier.with(export, plan, clock, terminal);
-            return new ExportJob(terminal, pages, meter, comparison).compare(comparison);
-          });
+      return read((rows, pages, meter) -> {
+        InstantSource clock = rows.clusterClock().toCompletableFuture().join();
+        var comparison = ExportVerifier.with(export, plan, clock, terminal);
+        return new ExportJob(terminal, pages, meter, comparison).compare(comparison);
+      });
     }
   }
 

@@ -39,16 +39,15 @@ public interface RowWriter {
     @Override
     public void write(Row row, OutputStream out) throws IOException {
       String object =
-          JsonWriter.text(
-              json -> {
-                json.bytes(KEY, row.key()).bytes(VALUE, row.value());
-                if (row.expiresAt().isPresent()) {
-                  json.field(JsonRows.EXPIRY, row.expiresAt().get().toString());
-                }
-                if (versions) {
-                  json.field(VERSION, Bytes.hex(row.version()));
-                }
-              });
+          JsonWriter.text(json -> {
+            json.bytes(KEY, row.key()).bytes(VALUE, row.value());
+            if (row.expiresAt().isPresent()) {
+              json.field(JsonRows.EXPIRY, row.expiresAt().get().toString());
+            }
+            if (versions) {
+              json.field(VERSION, Bytes.hex(row.version()));
+            }
+          });
       out.write(object.getBytes(StandardCharsets.UTF_8));
       out.write('\n');
     }

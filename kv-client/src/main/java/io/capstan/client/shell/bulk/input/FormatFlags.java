@@ -54,11 +54,10 @@ public final class FormatFlags {
     String name = file == null ? "standard output" : file.toString();
     return Optional.ofNullable(file)
         .flatMap(Format::of)
-        .orElseThrow(
-            () ->
-                CommandFailed.usage(
-                    "the format of " + name + " cannot be inferred from its name",
-                    "give it, such as --format csv or --format jsonl"));
+        .orElseThrow(() ->
+            CommandFailed.usage(
+                "the format of " + name + " cannot be inferred from its name",
+                "give it, such as --format csv or --format jsonl"));
   }
 
   /**

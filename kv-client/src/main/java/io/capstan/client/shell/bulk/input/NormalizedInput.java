@@ -136,12 +136,11 @@ public final class NormalizedInput implements Closeable {
             .onUnmappableCharacter(CodingErrorAction.REPORT);
     Reader text = new InputStreamReader(input(markBytes), strict);
     try {
-      replace(
-          copy -> {
-            Writer utf8 = new OutputStreamWriter(copy, StandardCharsets.UTF_8);
-            text.transferTo(utf8);
-            utf8.flush();
-          });
+      replace(copy -> {
+        Writer utf8 = new OutputStreamWriter(copy, StandardCharsets.UTF_8);
+        text.transferTo(utf8);
+        utf8.flush();
+      });
     } catch (CharacterCodingException e) {
       boolean unicode = charset.name().startsWith("UTF");
       throw CommandFailed.usage(

@@ -76,24 +76,23 @@ record CheckpointFile(Path path) {
 
   /** Does not use {@link JsonBinding}, so that only a resumed load pays for initializing it. */
   private static String text(Checkpoint checkpoint) {
-    return JsonWriter.text(
-            json ->
-                json.field("format", FORMAT)
-                    .field("cluster", checkpoint.target().cluster())
-                    .field(
-                        "cluster_incarnation",
-                        HexFormat.of().toHexDigits(checkpoint.target().clusterIncarnation()))
-                    .field("keyspace", checkpoint.target().keyspace())
-                    .field("incarnation", checkpoint.target().incarnation())
-                    .field("options", checkpoint.target().options())
-                    .field("file_bytes", checkpoint.file().bytes())
-                    .field("head_sha256", checkpoint.file().head())
-                    .field("tail_sha256", checkpoint.file().tail())
-                    .field("offset", checkpoint.progress().acknowledged().offset())
-                    .field("line", checkpoint.progress().acknowledged().line())
-                    .field("loaded", checkpoint.progress().loaded())
-                    .field("superseded", checkpoint.progress().superseded())
-                    .field("rejected", checkpoint.progress().rejected()))
+    return JsonWriter.text(json ->
+        json.field("format", FORMAT)
+            .field("cluster", checkpoint.target().cluster())
+            .field(
+                "cluster_incarnation",
+                HexFormat.of().toHexDigits(checkpoint.target().clusterIncarnation()))
+            .field("keyspace", checkpoint.target().keyspace())
+            .field("incarnation", checkpoint.target().incarnation())
+            .field("options", checkpoint.target().options())
+            .field("file_bytes", checkpoint.file().bytes())
+            .field("head_sha256", checkpoint.file().head())
+            .field("tail_sha256", checkpoint.file().tail())
+            .field("offset", checkpoint.progress().acknowledged().offset())
+            .field("line", checkpoint.progress().acknowledged().line())
+            .field("loaded", checkpoint.progress().loaded())
+            .field("superseded", checkpoint.progress().superseded())
+            .field("rejected", checkpoint.progress().rejected()))
         + "\n";
   }
 

@@ -260,10 +260,9 @@ public final class LoadCommand implements Callable<Integer> {
     String name = keyspace.keyspace();
     Keyspace into =
         view.keyspace(name)
-            .orElseThrow(
-                () ->
-                    CapstanException.of(
-                        Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\""));
+            .orElseThrow(() ->
+                CapstanException.of(
+                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\""));
     return new Target(
         view.clusterId(), view.incarnation(), name, into.getIncarnation(), plan.text());
   }

@@ -53,17 +53,16 @@ record LoadSummary(
         meter.rates(done.amount()));
     counts
         .filter(known -> known.stored() < done.loaded() || known.skipped() > 0)
-        .ifPresent(
-            known ->
-                out.printf(
-                    Locale.ROOT,
-                    "%,d rows stored%s%s%s%n",
-                    known.stored(),
-                    clause(
-                        overwritten(known),
-                        "overwritten by a later " + recordNoun + " with the same key"),
-                    clause(known.expired(), "already expired"),
-                    clause(known.skipped(), "blank lines skipped")));
+        .ifPresent(known ->
+            out.printf(
+                Locale.ROOT,
+                "%,d rows stored%s%s%s%n",
+                known.stored(),
+                clause(
+                    overwritten(known),
+                    "overwritten by a later " + recordNoun + " with the same key"),
+                clause(known.expired(), "already expired"),
+                clause(known.skipped(), "blank lines skipped")));
   }
 
   private long overwritten(LoadJournal.Counts known) {

@@ -254,10 +254,8 @@ final class Loader {
 
   private CompletionStage<WriteResult> put(RowToPut row) {
     return row.expiresAt()
-        .map(
-            expiry ->
-                readClock()
-                    .thenCompose(unused -> keyspace.putUntil(row.key(), row.value(), expiry)))
+        .map(expiry ->
+            readClock().thenCompose(unused -> keyspace.putUntil(row.key(), row.value(), expiry)))
         .orElseGet(() -> keyspace.put(row.key(), row.value()))
         .thenApply(put -> put.value());
   }
@@ -276,12 +274,11 @@ final class Loader {
         .historyOf(row.key())
         .thenCompose(shard -> shard.transactLarge(put.build()))
         .<WriteResult>thenApply(WriteResult.History::new)
-        .exceptionallyCompose(
-            thrown ->
-                switch (CapstanException.from(thrown).failure()) {
-                  case OPERATION_UNSUPPORTED, VERSION_UNSUPPORTED -> put(row);
-                  default -> CompletableFuture.failedFuture(thrown);
-                });
+        .exceptionallyCompose(thrown ->
+            switch (CapstanException.from(thrown).failure()) {
+              case OPERATION_UNSUPPORTED, VERSION_UNSUPPORTED -> put(row);
+              default -> CompletableFuture.failedFuture(thrown);
+            });
   }
 
   private void sendDueRetries() {

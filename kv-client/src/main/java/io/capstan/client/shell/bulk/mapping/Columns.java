@@ -60,15 +60,13 @@ public record Columns(List<String> keys, @Nullable String value, By by, RowAssem
     Stream<String> numbers =
         selected()
             .distinct()
-            .filter(
-                column ->
-                    Header.isNumber(column) && Integer.parseInt(column) < header.names().size())
+            .filter(column ->
+                Header.isNumber(column) && Integer.parseInt(column) < header.names().size())
             .filter(column -> header.column(column) != Integer.parseInt(column))
-            .map(
-                column ->
-                    ("%1$s selects the column named %1$s, not column number %1$s;"
-                            + " for the latter, add --columns-by number")
-                        .formatted(column));
+            .map(column ->
+                ("%1$s selects the column named %1$s, not column number %1$s;"
+                        + " for the latter, add --columns-by number")
+                    .formatted(column));
     return Stream.concat(numbers, header.has(LINE) ? lineAmbiguity("column") : Stream.empty());
   }
 

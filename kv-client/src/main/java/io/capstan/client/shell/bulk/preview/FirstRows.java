@@ -75,13 +75,12 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
         .filter(other -> all(record -> has(record, other)))
         .mapToObj(Preview::named)
         .findFirst()
-        .map(
-            other ->
-                undivided
-                    ? "no line contains the delimiter %s, but every line contains %s: give --delimiter %s"
-                        .formatted(Preview.named(delimiter), other, other)
-                    : "every line also contains %s: if it separates the columns, give --delimiter %s"
-                        .formatted(other, other));
+        .map(other ->
+            undivided
+                ? "no line contains the delimiter %s, but every line contains %s: give --delimiter %s"
+                    .formatted(Preview.named(delimiter), other, other)
+                : "every line also contains %s: if it separates the columns, give --delimiter %s"
+                    .formatted(other, other));
   }
 
   private Optional<String> otherQuote() {
@@ -106,9 +105,8 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
             .filter(Matcher::find)
             .findFirst()
             .map(found -> found.group().strip())
-            .map(
-                escape ->
-                    escape + " is loaded literally; kv load does not interpret backslash escapes");
+            .map(escape ->
+                escape + " is loaded literally; kv load does not interpret backslash escapes");
   }
 
   private Optional<String> repeatedKey(RowMaker maker) {
@@ -119,15 +117,14 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
         .map(row -> ((RowToPut) row).key())
         .filter(key -> !keys.add(ByteBuffer.wrap(key)))
         .findFirst()
-        .map(
-            key ->
-                "several "
-                    + plan.format().recordNoun()
-                    + "s have the key "
-                    + Bytes.visible(key)
-                    + ": the last "
-                    + plan.format().recordNoun()
-                    + " of each key wins");
+        .map(key ->
+            "several "
+                + plan.format().recordNoun()
+                + "s have the key "
+                + Bytes.visible(key)
+                + ": the last "
+                + plan.format().recordNoun()
+                + " of each key wins");
   }
 
   private boolean all(Predicate<TextRecord> condition) {

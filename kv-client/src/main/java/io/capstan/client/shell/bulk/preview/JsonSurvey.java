@@ -46,12 +46,11 @@ final class JsonSurvey {
     List<String> warnings = survey.findings();
     reader
         .continuation()
-        .ifPresent(
-            member ->
-                warnings.add(
-                    "the export is partial: its last page has \""
-                        + member
-                        + "\"; export without a limit, or load the remaining pages too"));
+        .ifPresent(member ->
+            warnings.add(
+                "the export is partial: its last page has \""
+                    + member
+                    + "\"; export without a limit, or load the remaining pages too"));
     return warnings;
   }
 

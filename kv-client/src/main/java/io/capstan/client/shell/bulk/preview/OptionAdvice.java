@@ -28,15 +28,14 @@ public record OptionAdvice(JsonShape shape, String command) {
   /** Returns the command for the file, if it is recognized as another store's export. */
   public Optional<String> exportCommand() {
     return Origin.recognize(shape)
-        .map(
-            origin ->
-                "for this export of "
-                    + origin.title()
-                    + ", run: "
-                    + command
-                    + " --from "
-                    + origin
-                    + (origin == Origin.DYNAMODB ? " --key PARTITION_KEY [--key SORT_KEY]" : ""));
+        .map(origin ->
+            "for this export of "
+                + origin.title()
+                + ", run: "
+                + command
+                + " --from "
+                + origin
+                + (origin == Origin.DYNAMODB ? " --key PARTITION_KEY [--key SORT_KEY]" : ""));
   }
 
   /** Returns the warnings. Throws instead if a json file yields no row and the remedy is known. */
@@ -56,11 +55,10 @@ public record OptionAdvice(JsonShape shape, String command) {
     }
     return Stream.of(
             objectKey(preview)
-                .map(
-                    key ->
-                        "the key is a JSON object, and is stored as its text; select a member with --key "
-                            + key
-                            + ".NAME"),
+                .map(key ->
+                    "the key is a JSON object, and is stored as its text; select a member with --key "
+                        + key
+                        + ".NAME"),
             base64(plan, Component.KEY, rows.stream().map(RowToPut::key)),
             base64(plan, Component.VALUE, rows.stream().map(RowToPut::value)))
         .flatMap(Optional::stream)
@@ -87,12 +85,11 @@ public record OptionAdvice(JsonShape shape, String command) {
         .map(path -> path.split("\\[]\\.", -1))
         .filter(parts -> parts.length <= 2)
         .findFirst()
-        .map(
-            parts ->
-                "give "
-                    + (parts.length == 2 ? "--records " + quoted(parts[0]) + " " : "")
-                    + "--key "
-                    + quoted(parts[parts.length - 1]));
+        .map(parts ->
+            "give "
+                + (parts.length == 2 ? "--records " + quoted(parts[0]) + " " : "")
+                + "--key "
+                + quoted(parts[parts.length - 1]));
   }
 
   private Optional<String> misreading(Origin origin, Preview preview, List<RowToPut> rows) {

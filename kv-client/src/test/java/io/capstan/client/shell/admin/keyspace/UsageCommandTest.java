@@ -45,12 +45,11 @@ final class UsageCommandTest {
   void aGroupWhoseNameIsNotItsPrefixComesWithTheOptionThatSelectsIt() {
     cluster
         .node(1)
-        .usage(
-            request ->
-                MeasureUsageResponse.newBuilder()
-                    .addGroups(group("a\n/", 1, 1))
-                    .addGroups(group("bob#", 1, 1))
-                    .build());
+        .usage(request ->
+            MeasureUsageResponse.newBuilder()
+                .addGroups(group("a\n/", 1, 1))
+                .addGroups(group("bob#", 1, 1))
+                .build());
     kv(0, "admin usage -k orders");
     assertContains("--key-hex --prefix 610a2f", terminal.out());
     assertContains("--prefix 'bob#'", terminal.out());

@@ -95,24 +95,22 @@ final class TransactionRecovery {
       RowStore.Batch batch) {
     Map<Integer, Long> highest = new HashMap<>();
     Map<RowKey, Effect> effects = new HashMap<>();
-    intents.forEach(
-        (id, intent) -> {
-          CommitRecord commit = committed.get(id);
-          if (commit != null) {
-            apply(view, new ShardKeys(id.shard()), intent, commit, effects);
-            highest.merge(
-                id.shard(),
-                ((LogVersion) Version.parse(commit.getVersion().toByteArray())).index(),
-                Math::max);
-          }
-        });
-    effects.forEach(
-        (key, effect) -> {
-          write(key, effect, batch);
-          if (effect instanceof Effect.Store stored) {
-            highest.merge(key.shard(), ((LogVersion) stored.row().version()).index(), Math::max);
-          }
-        });
+    intents.forEach((id, intent) -> {
+      CommitRecord commit = committed.get(id);
+      if (commit != null) {
+        apply(view, new ShardKeys(id.shard()), intent, commit, effects);
+        highest.merge(
+            id.shard(),
+            ((LogVersion) Version.parse(commit.getVersion().toByteArray())).index(),
+            Math::max);
+      }
+    });
+    effects.forEach((key, effect) -> {
+      write(key, effect, batch);
+      if (effect instanceof Effect.Store stored) {
+        highest.merge(key.shard(), ((LogVersion) stored.row().version()).index(), Math::max);
+      }
+    });
     highest.forEach((shard, index) -> raiseVersions(view, new ShardKeys(shard), index, batch));
   }
 

@@ -127,11 +127,10 @@ public final class Fence {
 
   /** Stops this node permanently. Never blocks. */
   public void stopNode() {
-    blocking.execute(
-        () -> {
-          storeOwnLoss();
-          fatal.accept(RecoveryTransition.declaredLost(self.getId()));
-        });
+    blocking.execute(() -> {
+      storeOwnLoss();
+      fatal.accept(RecoveryTransition.declaredLost(self.getId()));
+    });
   }
 
   private void storeOwnLoss() {
@@ -160,11 +159,10 @@ public final class Fence {
         KnownEntriesRequest.newBuilder().setClusterId(view.get().clusterId()).setPeerId(peerId());
     return peers
         .knownEntries(member, request.build())
-        .thenAccept(
-            answer -> {
-              if (answer.getDeclaredLost()) {
-                stopNode();
-              }
-            });
+        .thenAccept(answer -> {
+          if (answer.getDeclaredLost()) {
+            stopNode();
+          }
+        });
   }
 }

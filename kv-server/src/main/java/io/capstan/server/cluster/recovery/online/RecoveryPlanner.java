@@ -80,9 +80,8 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
   /** Returns the running migration if one of the shards takes part in it. */
   Optional<Migration> interrupted(Set<Integer> shards) {
     return running()
-        .filter(
-            running ->
-                shards.contains(running.getSource()) || shards.contains(running.getTarget()));
+        .filter(running ->
+            shards.contains(running.getSource()) || shards.contains(running.getTarget()));
   }
 
   /**
@@ -92,15 +91,13 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
   Set<Integer> withPartner(Set<Integer> broken) {
     Set<Integer> shards = new TreeSet<>(broken);
     interrupted(broken)
-        .ifPresent(
-            migration ->
-                Stream.of(migration.getSource(), migration.getTarget())
-                    .filter(
-                        shard ->
-                            ownership(shard)
-                                .filter(own -> Ownership.isSettled(own, migration.getId()))
-                                .isEmpty())
-                    .forEach(shards::add));
+        .ifPresent(migration ->
+            Stream.of(migration.getSource(), migration.getTarget())
+                .filter(shard ->
+                    ownership(shard)
+                        .filter(own -> Ownership.isSettled(own, migration.getId()))
+                        .isEmpty())
+                .forEach(shards::add));
     return shards;
   }
 
@@ -108,11 +105,10 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
     return survey
         .best(lineage(shard))
         .map(SurvivingReplica::getRecord)
-        .map(
-            record ->
-                record.hasOwnership()
-                    ? record.getOwnership()
-                    : Ownership.initial(state.layout().initialSlices(shard)));
+        .map(record ->
+            record.hasOwnership()
+                ? record.getOwnership()
+                : Ownership.initial(state.layout().initialSlices(shard)));
   }
 
   /** Returns the ends of the replayed shards, and of those that only lost nodes may have known. */
@@ -180,12 +176,11 @@ record RecoveryPlanner(ClusterState state, Survey survey, Set<String> lost, bool
     var group = RecoveryReport.Group.newBuilder();
     survey
         .best(lineage)
-        .ifPresent(
-            best ->
-                group
-                    .setNode(best.getNode())
-                    .setTerm(Survey.last(best).term())
-                    .setLastIndex(Survey.last(best).index()));
+        .ifPresent(best ->
+            group
+                .setNode(best.getNode())
+                .setTerm(Survey.last(best).term())
+                .setLastIndex(Survey.last(best).index()));
     return group;
   }
 

@@ -29,11 +29,10 @@ public final class RecoveryRequests {
   /** Runs or previews a recovery. It fails with OUTCOME_UNKNOWN if it may have changed anything. */
   public CompletionStage<RecoveryReport> recover(RecoverShardsRequest request) {
     check(request);
-    return runs.submit(
-        () -> {
-          var run = new RecoveryRun(environment, request.getLostList());
-          return request.getPlanOnly() ? run.preview() : complete(run);
-        });
+    return runs.submit(() -> {
+      var run = new RecoveryRun(environment, request.getLostList());
+      return request.getPlanOnly() ? run.preview() : complete(run);
+    });
   }
 
   private void check(RecoverShardsRequest request) {

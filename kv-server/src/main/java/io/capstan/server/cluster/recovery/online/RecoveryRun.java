@@ -193,15 +193,14 @@ final class RecoveryRun {
   private void replayShards(List<Long> lineages) {
     survivors.seal(lineages);
     Survey sealed = survivors.survey();
-    survivors.callAll(
-        node ->
-            RecoveryStep.newBuilder()
-                .setReplay(
-                    RecoveryStep.Groups.newBuilder()
-                        .addAllLineages(
-                            lineages.stream()
-                                .filter(lineage -> sealed.host(lineage).equals(node))
-                                .toList())));
+    survivors.callAll(node ->
+        RecoveryStep.newBuilder()
+            .setReplay(
+                RecoveryStep.Groups.newBuilder()
+                    .addAllLineages(
+                        lineages.stream()
+                            .filter(lineage -> sealed.host(lineage).equals(node))
+                            .toList())));
     survey = survivors.survey();
   }
 
@@ -260,10 +259,9 @@ final class RecoveryRun {
   /** Waits for the metadata group. After any failure, the next round reads the outcome. */
   private static <T> T orNextRound(CompletionStage<T> call) {
     return await(
-        call.exceptionally(
-            failure -> {
-              throw CapstanException.of(
-                  Failure.EPOCH_STALE, CapstanException.from(failure).error().getMessage());
-            }));
+        call.exceptionally(failure -> {
+          throw CapstanException.of(
+              Failure.EPOCH_STALE, CapstanException.from(failure).error().getMessage());
+        }));
   }
 }

@@ -70,11 +70,10 @@ record Survey(SortedMap<String, SurvivorReport> reports) {
     return replicas(lineage)
         .map(SurvivingReplica::getApplied)
         .max(Comparator.comparingLong(Position::getIndex))
-        .flatMap(
-            applied ->
-                replicas(lineage)
-                    .filter(replica -> !replica.getSealed() || contains(replica, applied))
-                    .max(WORST_FIRST))
+        .flatMap(applied ->
+            replicas(lineage)
+                .filter(replica -> !replica.getSealed() || contains(replica, applied))
+                .max(WORST_FIRST))
         .filter(replica -> last(replica).index() >= 0);
   }
 
@@ -126,10 +125,9 @@ record Survey(SortedMap<String, SurvivorReport> reports) {
   boolean hasLostVoter(Shard group) {
     return !nodes().containsAll(group.getReplicasList())
         || best(group.getLineage())
-            .filter(
-                best ->
-                    !disks().containsAll(best.getVotersList())
-                        || !disks().containsAll(best.getPreviousVotersList()))
+            .filter(best ->
+                !disks().containsAll(best.getVotersList())
+                    || !disks().containsAll(best.getPreviousVotersList()))
             .isPresent();
   }
 

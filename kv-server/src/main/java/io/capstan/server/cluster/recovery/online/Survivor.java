@@ -48,21 +48,20 @@ public final class Survivor {
   }
 
   public CompletionStage<SurvivorReport> answer(RecoveryStep step) {
-    return steps.submit(
-        () -> {
-          try {
-            return execute(step).build();
-          } catch (IOException | StoreException e) {
-            // The usual advice is to rejoin, which needs a majority.
-            String cause = String.valueOf(e.getMessage()).replace(". " + LogSegments.ADVICE, "");
-            throw CapstanException.of(
-                Failure.UNAVAILABLE,
-                "its storage failed; if that persists, stop it and name it as lost too, which gives up its data: "
-                    + cause);
-          } catch (StoreClosedException e) {
-            throw CapstanException.of(Failure.UNAVAILABLE, String.valueOf(e.getMessage()));
-          }
-        });
+    return steps.submit(() -> {
+      try {
+        return execute(step).build();
+      } catch (IOException | StoreException e) {
+        // The usual advice is to rejoin, which needs a majority.
+        String cause = String.valueOf(e.getMessage()).replace(". " + LogSegments.ADVICE, "");
+        throw CapstanException.of(
+            Failure.UNAVAILABLE,
+            "its storage failed; if that persists, stop it and name it as lost too, which gives up its data: "
+                + cause);
+      } catch (StoreClosedException e) {
+        throw CapstanException.of(Failure.UNAVAILABLE, String.valueOf(e.getMessage()));
+      }
+    });
   }
 
   private synchronized SurvivorReport.Builder execute(RecoveryStep step) throws IOException {

@@ -51,23 +51,22 @@ final class Survivors {
     ClusterState state = survey.newest();
     survey
         .reports()
-        .forEach(
-            (node, report) -> {
-              if (report.getRespondingCount() > 0) {
-                String named = report.getResponding(0);
-                boolean rejoined = state.node(named).filter(Node::getRejoined).isPresent();
-                throw invalid(
-                    "node %s is not lost: it responds to %s%s"
-                        .formatted(named, node, rejoined ? "; " + ALL_REJOINED : ""));
-              }
-              for (String disk : report.getFence().getLostDisksList()) {
-                if (state.isMember(disk) && !lost.contains(RaftPeerSpec.nodeIdOf(disk))) {
-                  throw invalid(
-                      "an earlier recovery has declared node %s lost; name it too"
-                          .formatted(RaftPeerSpec.nodeIdOf(disk)));
-                }
-              }
-            });
+        .forEach((node, report) -> {
+          if (report.getRespondingCount() > 0) {
+            String named = report.getResponding(0);
+            boolean rejoined = state.node(named).filter(Node::getRejoined).isPresent();
+            throw invalid(
+                "node %s is not lost: it responds to %s%s"
+                    .formatted(named, node, rejoined ? "; " + ALL_REJOINED : ""));
+          }
+          for (String disk : report.getFence().getLostDisksList()) {
+            if (state.isMember(disk) && !lost.contains(RaftPeerSpec.nodeIdOf(disk))) {
+              throw invalid(
+                  "an earlier recovery has declared node %s lost; name it too"
+                      .formatted(RaftPeerSpec.nodeIdOf(disk)));
+            }
+          }
+        });
     return survey;
   }
 
@@ -99,10 +98,9 @@ final class Survivors {
   private Survey survey(Set<String> probed) {
     var survey =
         new Survey(
-            callAll(
-                node ->
-                    RecoveryStep.newBuilder()
-                        .setSurvey(RecoveryStep.Names.newBuilder().addAllNames(probed))));
+            callAll(node ->
+                RecoveryStep.newBuilder()
+                    .setSurvey(RecoveryStep.Names.newBuilder().addAllNames(probed))));
     if (!survey.nodes().containsAll(remaining(survey.newest()))) {
       throw CapstanException.of(
           Failure.UNAVAILABLE, "this node has not learned of the latest members yet");
@@ -111,10 +109,9 @@ final class Survivors {
   }
 
   void seal(List<Long> lineages) {
-    callAll(
-        node ->
-            RecoveryStep.newBuilder()
-                .setSeal(RecoveryStep.Groups.newBuilder().addAllLineages(lineages)));
+    callAll(node ->
+        RecoveryStep.newBuilder()
+            .setSeal(RecoveryStep.Groups.newBuilder().addAllLineages(lineages)));
   }
 
   private List<String> remaining(ClusterState state) {
@@ -144,13 +141,11 @@ final class Survivors {
         .survivors()
         .apply(
             node, step.setClusterId(environment.view().get().clusterId()).setBallot(ballot).build())
-        .exceptionally(
-            failure -> {
-              throw CapstanException.of(
-                  Failure.UNAVAILABLE,
-                  "node %s %s (%s)"
-                      .formatted(
-                          node, problem, CapstanException.from(failure).error().getMessage()));
-            });
+        .exceptionally(failure -> {
+          throw CapstanException.of(
+              Failure.UNAVAILABLE,
+              "node %s %s (%s)"
+                  .formatted(node, problem, CapstanException.from(failure).error().getMessage()));
+        });
   }
 }

@@ -61,10 +61,8 @@ record TransactionInquiry(
     Inspection request =
         Inspection.newBuilder().putAllEnds(planner.ends(sealed)).addAllAttempts(attempts).build();
     return survivors
-        .callAll(
-            node ->
-                RecoveryStep.newBuilder()
-                    .setInspect(request.toBuilder().addAllCurrent(bestOn(node))))
+        .callAll(node ->
+            RecoveryStep.newBuilder().setInspect(request.toBuilder().addAllCurrent(bestOn(node))))
         .values()
         .stream()
         .flatMap(report -> report.getTracesList().stream())

@@ -41,12 +41,11 @@ final class TransactionSearch {
     var trace = AttemptTrace.newBuilder().setAttempt(intent.getAttempt());
     intent.getLocksList().stream()
         .filter(lock -> lock.getEffectCase() != Intent.Lock.EffectCase.EFFECT_NOT_SET)
-        .forEach(
-            lock ->
-                trace
-                    .addKeysBuilder()
-                    .setKeyspaceIncarnation(lock.getKeyspaceIncarnation())
-                    .setKey(lock.getKey()));
+        .forEach(lock ->
+            trace
+                .addKeysBuilder()
+                .setKeyspaceIncarnation(lock.getKeyspaceIncarnation())
+                .setKey(lock.getKey()));
     if (trace.getKeysCount() > 0 && request.getCurrentList().contains(shard)) {
       trace.addPendingBuilder().setShard(shard).setIndex(intent.getIndex());
     }
@@ -87,12 +86,11 @@ final class TransactionSearch {
             .addAllNamed(message.getDecide().getIntentsList());
     message.getStepsList().stream()
         .filter(Steps::writes)
-        .forEach(
-            step ->
-                trace
-                    .addKeysBuilder()
-                    .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
-                    .setKey(step.getWrite().getKey()));
+        .forEach(step ->
+            trace
+                .addKeysBuilder()
+                .setKeyspaceIncarnation(step.getKeyspaceIncarnation())
+                .setKey(step.getWrite().getKey()));
     if (message.getResolve() != 0) {
       trace
           .setCommitted(true)

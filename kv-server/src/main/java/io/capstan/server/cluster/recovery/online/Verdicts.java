@@ -32,9 +32,8 @@ final class Verdicts {
   /** Combines the traces, given the last surviving state of each sealed shard. */
   Verdicts(List<AttemptTrace> found, Map<Integer, End> ends) {
     this.ends = ends;
-    found.forEach(
-        trace ->
-            traces.merge(trace.getAttempt(), trace, (a, b) -> a.toBuilder().mergeFrom(b).build()));
+    found.forEach(trace ->
+        traces.merge(trace.getAttempt(), trace, (a, b) -> a.toBuilder().mergeFrom(b).build()));
   }
 
   /** Returns the shards whose surviving logs end before their part of an attempt. */
@@ -60,18 +59,16 @@ final class Verdicts {
   /** Returns the resolves of a shard's intents that are proven to have committed. */
   List<TransactionCommand> commits(int shard) {
     return traces.values().stream()
-        .flatMap(
-            trace ->
-                applied(trace)
-                    .filter(intent -> intent.getShard() == shard)
-                    .map(
-                        intent ->
-                            TransactionCommand.newBuilder()
-                                .setAttempt(trace.getAttempt())
-                                .setResolve(intent.getIndex())
-                                .setVersion(trace.getVersion())
-                                .setTimeMillis(trace.getTimeMillis())
-                                .build()))
+        .flatMap(trace ->
+            applied(trace)
+                .filter(intent -> intent.getShard() == shard)
+                .map(intent ->
+                    TransactionCommand.newBuilder()
+                        .setAttempt(trace.getAttempt())
+                        .setResolve(intent.getIndex())
+                        .setVersion(trace.getVersion())
+                        .setTimeMillis(trace.getTimeMillis())
+                        .build()))
         .toList();
   }
 
@@ -84,13 +81,12 @@ final class Verdicts {
         .filter(trace -> !trace.getCommitted())
         .filter(
             trace -> trace.getPendingList().stream().anyMatch(intent -> intent.getShard() == shard))
-        .map(
-            trace ->
-                TransactionCommand.newBuilder()
-                    .setAttempt(trace.getAttempt())
-                    .setCleanUp(true)
-                    .setRenewSums(true)
-                    .build())
+        .map(trace ->
+            TransactionCommand.newBuilder()
+                .setAttempt(trace.getAttempt())
+                .setCleanUp(true)
+                .setRenewSums(true)
+                .build())
         .toList();
   }
 
@@ -126,9 +122,8 @@ final class Verdicts {
   private boolean isDuplicate(AttemptTrace trace, Prepared intent) {
     return (trace.getVersion().isEmpty() && !ends.containsKey(intent.getShard()))
         || trace.getNamedList().stream()
-            .anyMatch(
-                named ->
-                    named.getShard() == intent.getShard() && named.getIndex() != intent.getIndex());
+            .anyMatch(named ->
+                named.getShard() == intent.getShard() && named.getIndex() != intent.getIndex());
   }
 
   /** Adds the transactions in doubt, and the number of completed ones, to a report. */

@@ -93,14 +93,12 @@ final class ConsoleProxy {
       String node, HostPort address, String path, WebRequest request) {
     CompletionStage<WebResponse> relayed =
         CompletableFuture.supplyAsync(() -> outbound(address, path, request), workers)
-            .thenCompose(
-                outbound ->
-                    http()
-                        .sendAsync(outbound, BodyHandlers.ofByteArray())
-                        .exceptionally(
-                            failure -> {
-                              throw toError(node, failure);
-                            }))
+            .thenCompose(outbound ->
+                http()
+                    .sendAsync(outbound, BodyHandlers.ofByteArray())
+                    .exceptionally(failure -> {
+                      throw toError(node, failure);
+                    }))
             .thenApply(ConsoleProxy::inbound);
     return request
         .memory()
@@ -136,12 +134,11 @@ final class ConsoleProxy {
   }
 
   private static void copyHeaders(Map<String, List<String>> from, BiConsumer<String, String> to) {
-    from.forEach(
-        (name, values) -> {
-          if (RELAYED_HEADER.matcher(name).matches()) {
-            values.forEach(value -> to.accept(name, value));
-          }
-        });
+    from.forEach((name, values) -> {
+      if (RELAYED_HEADER.matcher(name).matches()) {
+        values.forEach(value -> to.accept(name, value));
+      }
+    });
   }
 
   /** Fetches the state of the links from the fault controller. */
@@ -178,12 +175,11 @@ final class ConsoleProxy {
   private CompletionStage<Reply> send(String target, HttpRequest.Builder request) {
     return http()
         .sendAsync(request.build(), BodyHandlers.ofString(UTF_8))
-        .handle(
-            (answer, failure) -> {
-              if (failure != null) {
-                throw toError(target, failure);
-              }
-              return new Reply(answer.statusCode(), answer.body());
-            });
+        .handle((answer, failure) -> {
+          if (failure != null) {
+            throw toError(target, failure);
+          }
+          return new Reply(answer.statusCode(), answer.body());
+        });
   }
 }

@@ -53,17 +53,16 @@ record LegacyRowApi(String self, Backend backend, LocalOperations operations) {
     return backend
         .gateway()
         .executeLocally(caller, request.header(), request.operation(), DEADLINE)
-        .thenApply(
-            done -> {
-              if (done.outcome().hasError()) {
-                counted.answered(Failure.of(done.outcome().getError().getCode()));
-              }
-              if (!reserve.test(REPLY_EXPANSION * done.outcome().getGet().getValue().size())) {
-                throw CapstanException.of(
-                    Failure.OVERLOADED, "too many large responses are in flight; try again");
-              }
-              return Reply.of(answer(state, rowRequest, seen, began, done)::write);
-            });
+        .thenApply(done -> {
+          if (done.outcome().hasError()) {
+            counted.answered(Failure.of(done.outcome().getError().getCode()));
+          }
+          if (!reserve.test(REPLY_EXPANSION * done.outcome().getGet().getValue().size())) {
+            throw CapstanException.of(
+                Failure.OVERLOADED, "too many large responses are in flight; try again");
+          }
+          return Reply.of(answer(state, rowRequest, seen, began, done)::write);
+        });
   }
 
   private LegacyRowResponse answer(

@@ -73,11 +73,10 @@ record Links(
   }
 
   private HostPort require() {
-    return cutter.orElseThrow(
-        () ->
-            CapstanException.of(
-                Failure.PERMISSION_DENIED,
-                "the links of this cluster cannot be cut; start a demo cluster with kv demo"
-                    + " --console"));
+    return cutter.orElseThrow(() ->
+        CapstanException.of(
+            Failure.PERMISSION_DENIED,
+            "the links of this cluster cannot be cut; start a demo cluster with kv demo"
+                + " --console"));
   }
 }

@@ -202,15 +202,14 @@ public final class Playground {
       ClientRequest counted, Supplier<CompletionStage<Reply>> work) {
     return CompletableFuture.supplyAsync(work, workers)
         .thenCompose(Function.identity())
-        .exceptionally(
-            failure -> {
-              CapstanException refusal = CapstanException.from(failure);
-              if (refusal.failure() == Failure.INTERNAL) {
-                LOG.error("the playground failed", failure);
-              }
-              counted.answered(refusal.failure());
-              return Reply.refused(refusal);
-            });
+        .exceptionally(failure -> {
+          CapstanException refusal = CapstanException.from(failure);
+          if (refusal.failure() == Failure.INTERNAL) {
+            LOG.error("the playground failed", failure);
+          }
+          counted.answered(refusal.failure());
+          return Reply.refused(refusal);
+        });
   }
 
   private void writeFeatures(JsonWriter json) {

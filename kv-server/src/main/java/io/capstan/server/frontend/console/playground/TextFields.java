@@ -54,11 +54,10 @@ record TextFields(Map<String, String> fields) {
   <E extends Enum<E>> E choice(String name, String prefix, E missing) {
     String text = text(name);
     return Arrays.stream(missing.getDeclaringClass().getEnumConstants())
-        .filter(
-            each ->
-                text.isEmpty()
-                    ? each == missing
-                    : each.name().equals(prefix + text.toUpperCase(Locale.ROOT)))
+        .filter(each ->
+            text.isEmpty()
+                ? each == missing
+                : each.name().equals(prefix + text.toUpperCase(Locale.ROOT)))
         .findFirst()
         .orElseThrow(() -> invalid("\"%s\" cannot be \"%s\"".formatted(name, text)));
   }

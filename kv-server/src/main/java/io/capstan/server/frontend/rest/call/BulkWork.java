@@ -119,14 +119,13 @@ public final class BulkWork implements AutoCloseable {
       return call.backend
           .timers()
           .completeAfter(call.remaining(), permit, false)
-          .thenCompose(
-              granted -> {
-                if (!granted) {
-                  throw CapstanException.of(
-                      Failure.OVERLOADED, "too many scans and batch gets are waiting; try again");
-                }
-                return run(quantum);
-              });
+          .thenCompose(granted -> {
+            if (!granted) {
+              throw CapstanException.of(
+                  Failure.OVERLOADED, "too many scans and batch gets are waiting; try again");
+            }
+            return run(quantum);
+          });
     }
 
     private CompletionStage<R> run(Duration quantum) {
@@ -137,11 +136,10 @@ public final class BulkWork implements AutoCloseable {
           .submit(call.request.address(), rows)
           .thenCompose(result -> compute(call, () -> finish.apply(result)))
           .whenComplete((response, failure) -> pool.release())
-          .exceptionallyCompose(
-              failure ->
-                  !isLast && mayRetry(CapstanException.from(failure).failure())
-                      ? queue(next)
-                      : CompletableFuture.failedFuture(failure));
+          .exceptionallyCompose(failure ->
+              !isLast && mayRetry(CapstanException.from(failure).failure())
+                  ? queue(next)
+                  : CompletableFuture.failedFuture(failure));
     }
 
     private boolean mayRetry(Failure failure) {

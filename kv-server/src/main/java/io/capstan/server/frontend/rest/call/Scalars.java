@@ -50,10 +50,8 @@ public final class Scalars {
         .filter(
             choice -> Json.word(choice).replace('_', '-').equalsIgnoreCase(text.replace('_', '-')))
         .findFirst()
-        .orElseThrow(
-            () ->
-                invalid(
-                    name, text, "expected one of " + choices.stream().map(Json::word).toList()));
+        .orElseThrow(() ->
+            invalid(name, text, "expected one of " + choices.stream().map(Json::word).toList()));
   }
 
   public static ByteString base64(String name, String text) {

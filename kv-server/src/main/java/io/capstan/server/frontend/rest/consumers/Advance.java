@@ -56,12 +56,11 @@ public final class Advance {
         .distinct()
         .filter(keyspace -> !polled.effects().contains(keyspace))
         .map(keyspace -> ByteString.copyFrom(EffectKeyspaces.key(polled.id(), keyspace)))
-        .forEach(
-            key ->
-                all.getTransactBuilder()
-                    .addStepsBuilder()
-                    .setKeyspace(polled.store())
-                    .setPut(Put.newBuilder().setKey(key)));
+        .forEach(key ->
+            all.getTransactBuilder()
+                .addStepsBuilder()
+                .setKeyspace(polled.store())
+                .setPut(Put.newBuilder().setKey(key)));
     return all.build();
   }
 }

@@ -20,14 +20,13 @@ record ConsumerPages(
     }
     return store
         .scanAll(Backlog.pagePrefix(id, record.getBacklog().getId(), from))
-        .thenApply(
-            rows ->
-                new Backlog(
-                    id,
-                    record.getBacklog(),
-                    key ->
-                        Optional.ofNullable(rows.get(ByteString.copyFrom(key)))
-                            .map(row -> row.getValue().toByteArray())))
+        .thenApply(rows ->
+            new Backlog(
+                id,
+                record.getBacklog(),
+                key ->
+                    Optional.ofNullable(rows.get(ByteString.copyFrom(key)))
+                        .map(row -> row.getValue().toByteArray())))
         .thenApply(backlog -> ChangePage.of(from, backlog.read(from, previous)));
   }
 }

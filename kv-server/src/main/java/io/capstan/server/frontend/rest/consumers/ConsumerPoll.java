@@ -94,14 +94,13 @@ final class ConsumerPoll {
     long cluster = call.backend.state().incarnation();
     return new SourceFeed(call, source, poll.keys())
         .start(poll.start())
-        .thenApply(
-            start ->
-                ConsumerState.newRecord(
-                    poll.keys(),
-                    cluster,
-                    source.getIncarnation(),
-                    call.backend.clock().millis(),
-                    start))
+        .thenApply(start ->
+            ConsumerState.newRecord(
+                poll.keys(),
+                cluster,
+                source.getIncarnation(),
+                call.backend.clock().millis(),
+                start))
         .thenCompose(record -> store.commit(rows.creation(record)))
         .thenCompose(created -> again(false));
   }
@@ -164,14 +163,13 @@ final class ConsumerPoll {
                 .setPrefix(prefix)
                 .setKeysOnly(true)
                 .setLimit(Limits.BATCH_OPERATIONS_MAX))
-        .thenCompose(
-            page ->
-                store.commit(
-                    page.getRowsCount() == 0 && page.getNext().isEmpty()
-                        ? List.of(last)
-                        : page.getRowsList().stream()
-                            .map(row -> StoreAccess.delete(row.getKey()))
-                            .toList()));
+        .thenCompose(page ->
+            store.commit(
+                page.getRowsCount() == 0 && page.getNext().isEmpty()
+                    ? List.of(last)
+                    : page.getRowsList().stream()
+                        .map(row -> StoreAccess.delete(row.getKey()))
+                        .toList()));
   }
 
   private CompletionStage<Answer> read(StoredRows rows, ConsumerState state) {
@@ -182,15 +180,13 @@ final class ConsumerPoll {
     FeedBookmark share = state.assignment(poll.instance()).share();
     return completedFuture(record)
         .thenCompose(it -> new ShareReader(poll, it, feed(it), store, work).read(share))
-        .exceptionally(
-            failure -> {
-              throw ConsumerGaps.explain(poll.id(), record, failure, this::currentSource);
-            })
-        .thenCompose(
-            page ->
-                page.changes().isEmpty()
-                    ? idle(rows, state, page)
-                    : completedFuture(answer(rows, page)));
+        .exceptionally(failure -> {
+          throw ConsumerGaps.explain(poll.id(), record, failure, this::currentSource);
+        })
+        .thenCompose(page ->
+            page.changes().isEmpty()
+                ? idle(rows, state, page)
+                : completedFuture(answer(rows, page)));
   }
 
   private SourceFeed feed(ConsumerRecord record) {
@@ -230,13 +226,12 @@ final class ConsumerPoll {
             : List.of(rows.share(poll.instance(), page.next()));
     return store
         .commit(progress)
-        .thenCompose(
-            stored -> {
-              if (!stored || !page.caughtUp()) {
-                return again(true);
-              }
-              return awaitChange(state, page.next());
-            });
+        .thenCompose(stored -> {
+          if (!stored || !page.caughtUp()) {
+            return again(true);
+          }
+          return awaitChange(state, page.next());
+        });
   }
 
   private CompletionStage<Answer> awaitChange(ConsumerState state, FeedBookmark share) {

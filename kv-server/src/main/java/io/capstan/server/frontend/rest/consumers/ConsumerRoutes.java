@@ -44,10 +44,8 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
   public CompletionStage<WebResponse> poll(Call call) {
     ConsumerId id = id(call);
     return work.compute(call, () -> PollRequest.parse(id, call.request.body()))
-        .thenCompose(
-            poll ->
-                ensureStore(call, poll)
-                    .thenCompose(exists -> new ConsumerPoll(call, poll, work).run()))
+        .thenCompose(poll ->
+            ensureStore(call, poll).thenCompose(exists -> new ConsumerPoll(call, poll, work).run()))
         .thenCompose(answer -> work.compute(call, () -> response(call, answer)));
   }
 
@@ -77,20 +75,19 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
   /** Creates the keyspace of the bookmarks if necessary, as the Java client does. */
   private CompletionStage<?> ensureStore(Call call, PollRequest poll) {
     return hasStore(call, poll.store())
-        .thenCompose(
-            exists -> {
-              if (exists) {
-                return completedFuture(true);
-              }
-              if (!poll.create()) {
-                throw ConsumerPoll.absent(poll.id());
-              }
-              // The read fails if the source has no feed, before anything is created.
-              return new SourceFeed(call, call.keyspace(), poll.keys())
-                  .start(WatchRequest.Start.START_NOW)
-                  .thenCompose(readable -> createStore(call, poll))
-                  .thenCompose(created -> awaitKnown(call, poll.store()));
-            });
+        .thenCompose(exists -> {
+          if (exists) {
+            return completedFuture(true);
+          }
+          if (!poll.create()) {
+            throw ConsumerPoll.absent(poll.id());
+          }
+          // The read fails if the source has no feed, before anything is created.
+          return new SourceFeed(call, call.keyspace(), poll.keys())
+              .start(WatchRequest.Start.START_NOW)
+              .thenCompose(readable -> createStore(call, poll))
+              .thenCompose(created -> awaitKnown(call, poll.store()));
+        });
   }
 
   /** Returns false only if the metadata's leader does not know the keyspace either. */
@@ -98,9 +95,8 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     return call.backend.state().hasKeyspace(store)
         ? completedFuture(true)
         : inTime(call, administration.latest())
-            .thenCompose(
-                latest ->
-                    latest.hasKeyspace(store) ? awaitKnown(call, store) : completedFuture(false));
+            .thenCompose(latest ->
+                latest.hasKeyspace(store) ? awaitKnown(call, store) : completedFuture(false));
   }
 
   private CompletionStage<Boolean> createStore(Call call, PollRequest poll) {
@@ -111,19 +107,18 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
             .setHashTags(true);
     return inTime(call, administration.create(call.caller, request.build()))
         .thenApply(created -> true)
-        .exceptionally(
-            thrown -> {
-              CapstanException failure = CapstanException.from(thrown);
-              return switch (failure.failure()) {
-                case KEYSPACE_EXISTS -> false;
-                case PERMISSION_DENIED ->
-                    throw CapstanException.of(
-                        Failure.PERMISSION_DENIED,
-                        "%s needs a keyspace for its bookmark; have an administrator run kv keyspace create %s --hash-tags, and grant this user the write role on it"
-                            .formatted(poll.id(), poll.store()));
-                default -> throw failure;
-              };
-            });
+        .exceptionally(thrown -> {
+          CapstanException failure = CapstanException.from(thrown);
+          return switch (failure.failure()) {
+            case KEYSPACE_EXISTS -> false;
+            case PERMISSION_DENIED ->
+                throw CapstanException.of(
+                    Failure.PERMISSION_DENIED,
+                    "%s needs a keyspace for its bookmark; have an administrator run kv keyspace create %s --hash-tags, and grant this user the write role on it"
+                        .formatted(poll.id(), poll.store()));
+            default -> throw failure;
+          };
+        });
   }
 
   private static <T> CompletionStage<T> inTime(Call call, CompletionStage<T> request) {
@@ -146,13 +141,12 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     return call.backend
         .timers()
         .delay(call.backend.gateway().expectNewKeyspace())
-        .thenApply(
-            elapsed -> {
-              if (!call.backend.state().hasKeyspace(store)) {
-                throw unavailable("this node does not know keyspace '" + store + "' yet");
-              }
-              return true;
-            });
+        .thenApply(elapsed -> {
+          if (!call.backend.state().hasKeyspace(store)) {
+            throw unavailable("this node does not know keyspace '" + store + "' yet");
+          }
+          return true;
+        });
   }
 
   private static CapstanException unavailable(String reason) {
@@ -164,18 +158,16 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     ConsumerId id = id(call);
     return work.compute(
             call, () -> new ConsumerBody(call.request.body(), List.of("position", "error")))
-        .thenCompose(
-            body ->
-                fail(
-                    call,
-                    id,
-                    PollPosition.parse(body.required("position")),
-                    shortened(body.required("error"))))
-        .thenApply(
-            stored ->
-                stored
-                    ? done()
-                    : Errors.conditionFailed("the bookmark has moved since that poll; poll again"));
+        .thenCompose(body ->
+            fail(
+                call,
+                id,
+                PollPosition.parse(body.required("position")),
+                shortened(body.required("error"))))
+        .thenApply(stored ->
+            stored
+                ? done()
+                : Errors.conditionFailed("the bookmark has moved since that poll; poll again"));
   }
 
   private static CompletionStage<Boolean> fail(
@@ -188,21 +180,20 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     var unmoved = Check.newBuilder().setKey(position.shareKey()).setVersion(position.version());
     return store
         .read(id)
-        .thenCompose(
-            rows -> {
-              if (rows.state().isEmpty()) {
-                return completedFuture(false);
-              }
-              FailedChange failed =
-                  FailedChange.of(rows.state().get().record(), position.change(), error);
-              return store.commit(
-                  List.of(
-                      Transact.Step.newBuilder().setCheck(unmoved).build(),
-                      StoreAccess.put(
-                          id.failureKey(failed.slice()),
-                          failed.stored().toByteString(),
-                          Duration.ZERO)));
-            });
+        .thenCompose(rows -> {
+          if (rows.state().isEmpty()) {
+            return completedFuture(false);
+          }
+          FailedChange failed =
+              FailedChange.of(rows.state().get().record(), position.change(), error);
+          return store.commit(
+              List.of(
+                  Transact.Step.newBuilder().setCheck(unmoved).build(),
+                  StoreAccess.put(
+                      id.failureKey(failed.slice()),
+                      failed.stored().toByteString(),
+                      Duration.ZERO)));
+        });
   }
 
   private static String shortened(String text) {
@@ -216,17 +207,13 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     ConsumerId id = id(call);
     return work.compute(
             call, () -> new ConsumerBody(call.request.body(), List.of("instance", "stored_in")))
-        .thenCompose(
-            body -> {
-              String instance = body.instance();
-              StoreAccess store = new StoreAccess(call, body.store(id));
-              return hasStore(call, store.keyspace())
-                  .thenCompose(
-                      exists ->
-                          exists
-                              ? leave(store, id, instance, LEAVE_ATTEMPTS)
-                              : completedFuture(done()));
-            });
+        .thenCompose(body -> {
+          String instance = body.instance();
+          StoreAccess store = new StoreAccess(call, body.store(id));
+          return hasStore(call, store.keyspace())
+              .thenCompose(exists ->
+                  exists ? leave(store, id, instance, LEAVE_ATTEMPTS) : completedFuture(done()));
+        });
   }
 
   private static CompletionStage<WebResponse> leave(
@@ -236,14 +223,12 @@ public record ConsumerRoutes(KeyspaceAdministration administration, BulkWork wor
     }
     return store
         .read(id)
-        .thenCompose(
-            rows -> {
-              List<Transact.Step> steps = new ArrayList<>();
-              rows.state()
-                  .ifPresent(state -> steps.addAll(rows.rebalance(instance, SliceRanges.NONE)));
-              steps.add(StoreAccess.delete(ByteString.copyFrom(id.heartbeatKey(instance))));
-              return store.commit(steps);
-            })
+        .thenCompose(rows -> {
+          List<Transact.Step> steps = new ArrayList<>();
+          rows.state().ifPresent(state -> steps.addAll(rows.rebalance(instance, SliceRanges.NONE)));
+          steps.add(StoreAccess.delete(ByteString.copyFrom(id.heartbeatKey(instance))));
+          return store.commit(steps);
+        })
         .thenCompose(
             left -> left ? completedFuture(done()) : leave(store, id, instance, attempts - 1));
   }

@@ -62,31 +62,27 @@ public final class ConsumerSurvey {
     call.routeTo(store.keyspace());
     var tagged = Scan.newBuilder().setPrefix(ByteString.copyFromUtf8("{")).setKeysOnly(true);
     return list(tagged.setLimit(Limits.SCAN_ROWS_MAX), PAGES_MAX)
-        .thenCompose(
-            more ->
-                describeAll(ids.stream().limit(CONSUMERS_MAX).toList())
-                    .thenApply(
-                        all ->
-                            json ->
-                                json.field("more", more)
-                                    .objects("consumers", all, JsonWriter::include)));
+        .thenCompose(more ->
+            describeAll(ids.stream().limit(CONSUMERS_MAX).toList())
+                .thenApply(all ->
+                    json ->
+                        json.field("more", more).objects("consumers", all, JsonWriter::include)));
   }
 
   /** Collects the ids, and returns true if there may be more. */
   private CompletionStage<Boolean> list(Scan.Builder range, int pagesLeft) {
     return call.scan(range.build(), /* reverse= */ false)
-        .thenCompose(
-            outcome -> {
-              outcome.getScan().getRowsList().stream()
-                  .flatMap(row -> ConsumerId.ofRecordKey(row.getKey().toByteArray()).stream())
-                  .filter(id -> readable.test(id.keyspace()))
-                  .forEach(ids::add);
-              ByteString next = outcome.getScan().getNext();
-              boolean full = ids.size() > CONSUMERS_MAX;
-              return next.isEmpty() || full || pagesLeft == 1
-                  ? completedFuture(full || !next.isEmpty())
-                  : list(range.setStart(next), pagesLeft - 1);
-            });
+        .thenCompose(outcome -> {
+          outcome.getScan().getRowsList().stream()
+              .flatMap(row -> ConsumerId.ofRecordKey(row.getKey().toByteArray()).stream())
+              .filter(id -> readable.test(id.keyspace()))
+              .forEach(ids::add);
+          ByteString next = outcome.getScan().getNext();
+          boolean full = ids.size() > CONSUMERS_MAX;
+          return next.isEmpty() || full || pagesLeft == 1
+              ? completedFuture(full || !next.isEmpty())
+              : list(range.setStart(next), pagesLeft - 1);
+        });
   }
 
   private CompletionStage<List<Fields>> describeAll(List<ConsumerId> left) {
@@ -97,10 +93,8 @@ public final class ConsumerSurvey {
     }
     return count == left.size()
         ? batch
-        : batch.thenCompose(
-            first ->
-                describeAll(left.subList(count, left.size()))
-                    .thenApply(rest -> concat(first, rest)));
+        : batch.thenCompose(first ->
+            describeAll(left.subList(count, left.size())).thenApply(rest -> concat(first, rest)));
   }
 
   private static List<Fields> concat(List<Fields> first, List<Fields> second) {
@@ -111,29 +105,27 @@ public final class ConsumerSurvey {
   private CompletionStage<List<Fields>> describe(ConsumerId id) {
     return store
         .read(id)
-        .thenCompose(
-            rows ->
-                rows.state().isEmpty()
-                    ? completedFuture(List.<Fields>of())
-                    : measure(rows.state().get()).thenApply(List::of))
+        .thenCompose(rows ->
+            rows.state().isEmpty()
+                ? completedFuture(List.<Fields>of())
+                : measure(rows.state().get()).thenApply(List::of))
         .exceptionally(thrown -> List.of(unmeasured(id, CapstanException.from(thrown))));
   }
 
   private CompletionStage<Fields> measure(ConsumerState state) {
     return completedFuture(state)
         .thenCompose(this::oldestUnhandled)
-        .handle(
-            (oldest, thrown) ->
-                json ->
-                    json.include(
-                            thrown == null
-                                ? measured(state, oldest)
-                                : unmeasured(state.id(), explain(state, thrown)))
-                        .field("instances", state.alive().size())
-                        .objects(
-                            "failures",
-                            state.failing().stream().limit(FAILURES_MAX).toList(),
-                            ConsumerSurvey::failure));
+        .handle((oldest, thrown) ->
+            json ->
+                json.include(
+                        thrown == null
+                            ? measured(state, oldest)
+                            : unmeasured(state.id(), explain(state, thrown)))
+                    .field("instances", state.alive().size())
+                    .objects(
+                        "failures",
+                        state.failing().stream().limit(FAILURES_MAX).toList(),
+                        ConsumerSurvey::failure));
   }
 
   private Fields measured(ConsumerState state, long oldest) {
@@ -220,15 +212,14 @@ public final class ConsumerSurvey {
     }
     return pages
         .fetch(left, 1, /* keysOnly= */ true)
-        .thenCompose(
-            page -> {
-              boolean found = !page.changes().isEmpty();
-              long time = found ? page.changes().get(0).getEvent().getTimeMillis() : 0;
-              FeedBookmark rest =
-                  found || page.caughtUp()
-                      ? ConsumerCursors.outside(left, FeedBookmarks.span(page.next()))
-                      : FeedBookmarks.update(left, page.next());
-              return oldest(pages, rest, time > 0 ? Math.min(soFar, time) : soFar);
-            });
+        .thenCompose(page -> {
+          boolean found = !page.changes().isEmpty();
+          long time = found ? page.changes().get(0).getEvent().getTimeMillis() : 0;
+          FeedBookmark rest =
+              found || page.caughtUp()
+                  ? ConsumerCursors.outside(left, FeedBookmarks.span(page.next()))
+                  : FeedBookmarks.update(left, page.next());
+          return oldest(pages, rest, time > 0 ? Math.min(soFar, time) : soFar);
+        });
   }
 }

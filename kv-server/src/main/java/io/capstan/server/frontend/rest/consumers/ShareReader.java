@@ -55,11 +55,10 @@ record ShareReader(
   private CompletionStage<ChangePage> anchorScan(FeedBookmark share) {
     return feed.inEachShard(
             share, part -> feed.read(FeedRead.newBuilder().setFrom(part).setNow(true)))
-        .thenApply(
-            ends ->
-                ends.stream()
-                    .map(end -> ConsumerCursors.anchoredScan(end.from(), end.next()))
-                    .reduce(share, FeedBookmarks::update))
+        .thenApply(ends ->
+            ends.stream()
+                .map(end -> ConsumerCursors.anchoredScan(end.from(), end.next()))
+                .reduce(share, FeedBookmarks::update))
         .thenApply(anchored -> empty(share, anchored));
   }
 
@@ -110,12 +109,10 @@ record ShareReader(
   private CompletionStage<ChangePage> page(FeedBookmark from, int limit, boolean keysOnly) {
     boolean previous = poll.previous() && !keysOnly;
     return fetch(from, limit, keysOnly)
-        .thenCompose(
-            page ->
-                poll.atLeastOnce() && FeedBookmarks.isScanning(page.from())
-                    ? withRemovals(
-                        page, FeedBookmarks.scannedTo(page.from(), null), limit, previous)
-                    : completedFuture(page.first(limit)));
+        .thenCompose(page ->
+            poll.atLeastOnce() && FeedBookmarks.isScanning(page.from())
+                ? withRemovals(page, FeedBookmarks.scannedTo(page.from(), null), limit, previous)
+                : completedFuture(page.first(limit)));
   }
 
   /**
@@ -130,18 +127,15 @@ record ShareReader(
       return completedFuture(page.first(limit));
     }
     return fetch(left, 0, /* keysOnly= */ !previous)
-        .thenCompose(
-            all -> {
-              List<Change> removals =
-                  ConsumerCursors.unscannedRemovals(all.changes(), page.from(), end);
-              List<Change> merged = ConsumerCursors.merged(removals, page.changes());
-              // A page that is cut short ends earlier, which also limits the remaining reads.
-              ChangePage cut =
-                  new ChangePage(page.from(), merged, page.next(), false)
-                      .first(limit)
-                      .withinBytes();
-              return withRemovals(cut, FeedBookmarks.update(left, all.next()), limit, previous);
-            });
+        .thenCompose(all -> {
+          List<Change> removals =
+              ConsumerCursors.unscannedRemovals(all.changes(), page.from(), end);
+          List<Change> merged = ConsumerCursors.merged(removals, page.changes());
+          // A page that is cut short ends earlier, which also limits the remaining reads.
+          ChangePage cut =
+              new ChangePage(page.from(), merged, page.next(), false).first(limit).withinBytes();
+          return withRemovals(cut, FeedBookmarks.update(left, all.next()), limit, previous);
+        });
   }
 
   private CompletionStage<ChangePage> fetch(FeedBookmark from, int limit, boolean keysOnly) {

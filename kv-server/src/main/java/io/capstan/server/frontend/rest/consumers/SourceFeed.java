@@ -35,13 +35,12 @@ record SourceFeed(Call call, Keyspace keyspace, KeyRange keys) {
   CompletionStage<FeedBookmark> start(WatchRequest.Start start) {
     FeedBookmark all = FeedBookmarks.oldest(0, ShardLayout.slicesOf(keyspace, keys));
     return locate(all, /* atEnd= */ true)
-        .thenCompose(
-            now ->
-                switch (start) {
-                  case START_OLDEST -> oldest(now);
-                  case START_SCAN -> completedFuture(FeedBookmarks.withScan(now));
-                  default -> completedFuture(now);
-                });
+        .thenCompose(now ->
+            switch (start) {
+              case START_OLDEST -> oldest(now);
+              case START_SCAN -> completedFuture(FeedBookmarks.withScan(now));
+              default -> completedFuture(now);
+            });
   }
 
   /** Returns the bookmark before the oldest retained changes of a bookmark's feed and slices. */
@@ -69,11 +68,9 @@ record SourceFeed(Call call, Keyspace keyspace, KeyRange keys) {
     for (FeedBookmark part : divide(bookmark)) {
       CompletionStage<List<ChangePage>> pages =
           read.apply(part)
-              .thenCompose(
-                  page ->
-                      inEachShard(
-                              ConsumerCursors.outside(part, FeedBookmarks.span(page.next())), read)
-                          .thenApply(rest -> concat(List.of(page), rest)));
+              .thenCompose(page ->
+                  inEachShard(ConsumerCursors.outside(part, FeedBookmarks.span(page.next())), read)
+                      .thenApply(rest -> concat(List.of(page), rest)));
       all = all.thenCombine(pages, SourceFeed::concat);
     }
     return all;

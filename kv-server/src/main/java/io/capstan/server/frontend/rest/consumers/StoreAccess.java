@@ -44,14 +44,13 @@ record StoreAccess(Call call, String keyspace) {
     return call.backend
         .gateway()
         .execute(call.caller, header, operation.build(), call.remaining())
-        .thenApply(
-            done -> {
-              if (done.outcome().hasError()) {
-                throw CapstanException.from(done.outcome().getError());
-              }
-              call.extendSession(done.header().getSession());
-              return done.outcome();
-            });
+        .thenApply(done -> {
+          if (done.outcome().hasError()) {
+            throw CapstanException.from(done.outcome().getError());
+          }
+          call.extendSession(done.header().getSession());
+          return done.outcome();
+        });
   }
 
   /** Reads a consumer's rows. */
@@ -61,13 +60,12 @@ record StoreAccess(Call call, String keyspace) {
     return once.get()
         // The pages of a long scan may have straddled a move of slices.
         .thenCompose(rows -> rows.isIntact() ? completedFuture(rows) : once.get())
-        .thenApply(
-            rows -> {
-              if (!rows.isIntact()) {
-                throw ConsumerGaps.lostRows(id, keyspace);
-              }
-              return rows;
-            });
+        .thenApply(rows -> {
+          if (!rows.isIntact()) {
+            throw ConsumerGaps.lostRows(id, keyspace);
+          }
+          return rows;
+        });
   }
 
   /** Reads all rows with a prefix, in key order. */
@@ -79,14 +77,13 @@ record StoreAccess(Call call, String keyspace) {
   private CompletionStage<Map<ByteString, ScanResult.Row>> scanInto(
       Map<ByteString, ScanResult.Row> rows, Scan.Builder range) {
     return scan(range.setLimit(Limits.SCAN_ROWS_MAX))
-        .thenCompose(
-            page -> {
-              call.reserve(page.getSerializedSize());
-              page.getRowsList().forEach(row -> rows.put(row.getKey(), row));
-              return page.getNext().isEmpty()
-                  ? completedFuture(rows)
-                  : scanInto(rows, range.setStart(page.getNext()));
-            });
+        .thenCompose(page -> {
+          call.reserve(page.getSerializedSize());
+          page.getRowsList().forEach(row -> rows.put(row.getKey(), row));
+          return page.getNext().isEmpty()
+              ? completedFuture(rows)
+              : scanInto(rows, range.setStart(page.getNext()));
+        });
   }
 
   /** Reads one page, as of one instant. */

@@ -46,15 +46,14 @@ public final class CollectionRoutes {
     }
     ByteString name = name(crdt);
     return crdt.entries(name, true)
-        .thenApply(
-            entries -> {
-              WebResponse response =
-                  entries.isEmpty()
-                      ? Errors.absent(noun)
-                      : call.reserved(value(Collections.max(entries, BY_STAMP)));
-              return response.withHeader(
-                  EntryContext.HEADER, EntryContext.of(entries).token(crdt, name));
-            });
+        .thenApply(entries -> {
+          WebResponse response =
+              entries.isEmpty()
+                  ? Errors.absent(noun)
+                  : call.reserved(value(Collections.max(entries, BY_STAMP)));
+          return response.withHeader(
+              EntryContext.HEADER, EntryContext.of(entries).token(crdt, name));
+        });
   }
 
   public CompletionStage<WebResponse> put(Call call) {

@@ -28,13 +28,11 @@ public final class CounterRoutes {
     return CrdtCall.of(call, PartKey.Kind.COUNT)
         .read(CrdtRead.newBuilder())
         .thenApply(CrdtValue::getCount)
-        .thenApply(
-            count ->
-                Json.response(
-                    200,
-                    json ->
-                        json.field("value", count.longValue())
-                            .field("value_text", count.toString())));
+        .thenApply(count ->
+            Json.response(
+                200,
+                json ->
+                    json.field("value", count.longValue()).field("value_text", count.toString())));
   }
 
   public CompletionStage<WebResponse> add(Call call) {
@@ -68,16 +66,15 @@ public final class CounterRoutes {
     LeasedTotal total = totals.borrow(id, delta, nowMillis);
     CrdtUpdate.Contribute update = total.next(total.value() + delta, nowMillis, LEASE);
     return call.write(counter.update(CrdtUpdate.newBuilder().setContribute(update)))
-        .whenComplete(
-            (outcome, thrown) -> {
-              Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
-              if (failure != null && failure.definite()) {
-                total.refused(failure);
-              } else {
-                // The gateway does not report durability, so a total lasts for its first lease.
-                total.sent(update, LEASE, failure == null, false);
-              }
-              totals.release(id, total);
-            });
+        .whenComplete((outcome, thrown) -> {
+          Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
+          if (failure != null && failure.definite()) {
+            total.refused(failure);
+          } else {
+            // The gateway does not report durability, so a total lasts for its first lease.
+            total.sent(update, LEASE, failure == null, false);
+          }
+          totals.release(id, total);
+        });
   }
 }

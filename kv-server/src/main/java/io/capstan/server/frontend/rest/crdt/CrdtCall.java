@@ -61,11 +61,10 @@ public record CrdtCall(Call call, CrdtKey key) {
             .setKeysOnly(!needsValues)
             .addSlices(KeySlices.of(call.keyspace().getIncarnation(), key));
     return read(name == null ? CrdtRead.newBuilder() : CrdtRead.newBuilder().setName(name))
-        .thenCompose(
-            value ->
-                value.getTooLarge()
-                    ? scan(scan, new ArrayList<>())
-                    : completedFuture(value.getEntriesList()));
+        .thenCompose(value ->
+            value.getTooLarge()
+                ? scan(scan, new ArrayList<>())
+                : completedFuture(value.getEntriesList()));
   }
 
   /** Collects the entries of a CRDT that concurrent updates have made too large for one read. */
@@ -73,16 +72,15 @@ public record CrdtCall(Call call, CrdtKey key) {
       Scan.Builder rest, List<CrdtValue.Entry> entries) {
     return call.execute(Operation.newBuilder().setScan(rest).build())
         .thenApply(Outcome::getScan)
-        .thenCompose(
-            page -> {
-              call.reserve(page.getSerializedSize());
-              for (ScanResult.Row row : page.getRowsList()) {
-                PartKey.parse(row.getKey()).ifPresent(part -> entries.add(entry(part, row)));
-              }
-              return page.getNext().isEmpty()
-                  ? completedFuture(entries)
-                  : scan(rest.setStart(page.getNext()), entries);
-            });
+        .thenCompose(page -> {
+          call.reserve(page.getSerializedSize());
+          for (ScanResult.Row row : page.getRowsList()) {
+            PartKey.parse(row.getKey()).ifPresent(part -> entries.add(entry(part, row)));
+          }
+          return page.getNext().isEmpty()
+              ? completedFuture(entries)
+              : scan(rest.setStart(page.getNext()), entries);
+        });
   }
 
   private static CrdtValue.Entry entry(PartKey part, ScanResult.Row row) {
@@ -119,11 +117,10 @@ public record CrdtCall(Call call, CrdtKey key) {
   /** Deletes a counter by reading it and subtracting what the read observed. */
   CompletionStage<DeleteResult> reset() {
     return read(CrdtRead.newBuilder().setWantContext(true))
-        .thenCompose(
-            value ->
-                value.getContext().isEmpty()
-                    ? completedFuture(DeleteResult.getDefaultInstance())
-                    : remove(CrdtRemoval.newBuilder().setContext(value.getContext())));
+        .thenCompose(value ->
+            value.getContext().isEmpty()
+                ? completedFuture(DeleteResult.getDefaultInstance())
+                : remove(CrdtRemoval.newBuilder().setContext(value.getContext())));
   }
 
   /** Removes the entries that a scan has listed as rows, or all of a counter. */

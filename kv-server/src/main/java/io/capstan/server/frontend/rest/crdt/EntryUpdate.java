@@ -42,30 +42,27 @@ record EntryUpdate(CrdtCall crdt, ByteString name) {
         keyed(replaced -> addition(CrdtUpdate.Add.newBuilder().setName(name), replaced));
     Optional<Stamp> stamp = keyed.map(Keyed::stamp);
     return observe(keyed)
-        .thenCompose(
-            seen -> {
-              CrdtUpdate.Add.Builder add =
-                  stamp.isPresent()
-                      ? EntryIds.of(stamp.get(), crdt.key(), name)
-                      : ids.next(crdt.call().keyspaceName(), crdt.key(), name);
-              boolean superseded =
-                  stamp.isPresent()
-                      && seen.remaining.stream()
-                          .anyMatch(other -> other.compareTo(stamp.get()) > 0);
-              return write(addition(add, seen.ids), stamp)
-                  .thenApply(outcome -> stored(outcome.getPut(), superseded));
-            });
+        .thenCompose(seen -> {
+          CrdtUpdate.Add.Builder add =
+              stamp.isPresent()
+                  ? EntryIds.of(stamp.get(), crdt.key(), name)
+                  : ids.next(crdt.call().keyspaceName(), crdt.key(), name);
+          boolean superseded =
+              stamp.isPresent()
+                  && seen.remaining.stream().anyMatch(other -> other.compareTo(stamp.get()) > 0);
+          return write(addition(add, seen.ids), stamp)
+              .thenApply(outcome -> stored(outcome.getPut(), superseded));
+        });
   }
 
   CompletionStage<WebResponse> remove() {
     Optional<Keyed> keyed = keyed(this::removal);
     return observe(keyed)
-        .thenCompose(
-            seen ->
-                seen.ids.isEmpty()
-                    ? completedFuture(removed(seen))
-                    : write(removal(seen.ids), keyed.map(Keyed::stamp))
-                        .thenApply(outcome -> removed(seen)));
+        .thenCompose(seen ->
+            seen.ids.isEmpty()
+                ? completedFuture(removed(seen))
+                : write(removal(seen.ids), keyed.map(Keyed::stamp))
+                    .thenApply(outcome -> removed(seen)));
   }
 
   private Operation addition(CrdtUpdate.Add.Builder add, List<Long> replaced) {
@@ -101,23 +98,22 @@ record EntryUpdate(CrdtCall crdt, ByteString name) {
   private CompletionStage<Observed> observe(Optional<Keyed> keyed) {
     Optional<Stamp> session = crdt.call().session().latestStamp();
     return crdt.entries(name, false)
-        .thenApply(
-            entries -> {
-              if (keyed.isEmpty()) {
-                List<Long> all = entries.stream().map(CrdtValue.Entry::getId).toList();
-                return new Observed(all, List.of(), !all.isEmpty());
-              }
-              Keyed own = keyed.get();
-              List<Stamp> remaining =
-                  entries.stream()
-                      .filter(entry -> !own.ids.contains(entry.getId()))
-                      .map(CrdtCall::stamp)
-                      .toList();
-              remaining.stream()
-                  .filter(other -> other.compareTo(own.stamp) > 0)
-                  .forEach(later -> requireUnseen(later, session));
-              return new Observed(own.ids, remaining, !entries.isEmpty());
-            });
+        .thenApply(entries -> {
+          if (keyed.isEmpty()) {
+            List<Long> all = entries.stream().map(CrdtValue.Entry::getId).toList();
+            return new Observed(all, List.of(), !all.isEmpty());
+          }
+          Keyed own = keyed.get();
+          List<Stamp> remaining =
+              entries.stream()
+                  .filter(entry -> !own.ids.contains(entry.getId()))
+                  .map(CrdtCall::stamp)
+                  .toList();
+          remaining.stream()
+              .filter(other -> other.compareTo(own.stamp) > 0)
+              .forEach(later -> requireUnseen(later, session));
+          return new Observed(own.ids, remaining, !entries.isEmpty());
+        });
   }
 
   /** Refuses a write that would lose to an entry that its session may have seen. */

@@ -78,10 +78,9 @@ public record IndexRoutes(KeyspaceAdministration administration) {
     CompletionStage<Keyspace> result = completedFuture(keyspace);
     for (IndexDefinition index : missing) {
       result =
-          result.thenCompose(
-              before ->
-                  create(call, keyspace.getIncarnation(), index)
-                      .thenApply(created -> with(before, List.of(created))));
+          result.thenCompose(before ->
+              create(call, keyspace.getIncarnation(), index)
+                  .thenApply(created -> with(before, List.of(created))));
     }
     return result;
   }

@@ -52,11 +52,10 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
     return Deadlines.ofChange(
         call,
         recentState(call)
-            .thenCompose(
-                state ->
-                    state.hasKeyspace(wanted.name()) || expected != 0
-                        ? complete(call, wanted, state.keyspace(wanted.name(), expected), 200)
-                        : create(call, wanted)));
+            .thenCompose(state ->
+                state.hasKeyspace(wanted.name()) || expected != 0
+                    ? complete(call, wanted, state.keyspace(wanted.name(), expected), 200)
+                    : create(call, wanted)));
   }
 
   /** Returns the leader's metadata or, if that is not available, this node's. */
@@ -71,11 +70,10 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
   private CompletionStage<WebResponse> create(Call call, Specification wanted) {
     return awaitingMembers(
             call, () -> administration.create(call.caller, wanted.definition().creation()))
-        .handle(
-            (created, failure) ->
-                failure == null
-                    ? complete(call, wanted, created, 201)
-                    : afterRace(call, wanted, failure))
+        .handle((created, failure) ->
+            failure == null
+                ? complete(call, wanted, created, 201)
+                : afterRace(call, wanted, failure))
         .thenCompose(Function.identity());
   }
 
@@ -84,19 +82,17 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
       Call call, Supplier<CompletionStage<Keyspace>> change) {
     return change
         .get()
-        .exceptionallyCompose(
-            failure -> {
-              boolean hasTime =
-                  call.remaining().minus(RETRY_DELAY).compareTo(call.timeout.dividedBy(2)) > 0
-                      && !call.ended.isDone();
-              return hasTime
-                      && CapstanException.from(failure).failure() == Failure.VERSION_UNSUPPORTED
-                  ? call.backend
-                      .timers()
-                      .delay(RETRY_DELAY)
-                      .thenCompose(due -> awaitingMembers(call, change))
-                  : failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          boolean hasTime =
+              call.remaining().minus(RETRY_DELAY).compareTo(call.timeout.dividedBy(2)) > 0
+                  && !call.ended.isDone();
+          return hasTime && CapstanException.from(failure).failure() == Failure.VERSION_UNSUPPORTED
+              ? call.backend
+                  .timers()
+                  .delay(RETRY_DELAY)
+                  .thenCompose(due -> awaitingMembers(call, change))
+              : failedFuture(failure);
+        });
   }
 
   private CompletionStage<WebResponse> afterRace(
@@ -105,15 +101,14 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
       return failedFuture(failure);
     }
     return recentState(call)
-        .thenCompose(
-            state -> {
-              if (!state.hasKeyspace(wanted.name())) {
-                throw CapstanException.of(
-                    Failure.UNAVAILABLE,
-                    "the keyspace is being created or dropped concurrently; try again");
-              }
-              return complete(call, wanted, state.keyspace(wanted.name(), 0), 200);
-            });
+        .thenCompose(state -> {
+          if (!state.hasKeyspace(wanted.name())) {
+            throw CapstanException.of(
+                Failure.UNAVAILABLE,
+                "the keyspace is being created or dropped concurrently; try again");
+          }
+          return complete(call, wanted, state.keyspace(wanted.name(), 0), 200);
+        });
   }
 
   /** Sets the options that need a second change, compares the result, and adds missing indexes. */
@@ -128,12 +123,10 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
     boolean minimums = call.backend.state().supports(Feature.FEED_MINIMUMS);
     var request = extension.get().toBuilder().setFeedAtLeast(minimums).build();
     return awaitingMembers(call, () -> administration.alter(call.caller, request))
-        .handle(
-            (extended, failure) ->
-                failure == null
-                    ? finish(call, wanted, Conversions.withoutOwnFeed(extended), status)
-                    : finish(
-                        call, FeedExtension.after(failure, wanted, existing), existing, status))
+        .handle((extended, failure) ->
+            failure == null
+                ? finish(call, wanted, Conversions.withoutOwnFeed(extended), status)
+                : finish(call, FeedExtension.after(failure, wanted, existing), existing, status))
         .thenCompose(Function.identity());
   }
 
@@ -141,10 +134,9 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
       Call call, Specification wanted, Keyspace existing, int status) {
     return KeyspaceComparison.completion(wanted.definition(), existing)
         .or(() -> repeatedFence(wanted, existing))
-        .map(
-            rest ->
-                awaitingMembers(call, () -> administration.alter(call.caller, rest))
-                    .exceptionally(failure -> incomplete(existing, rest, status == 201, failure)))
+        .map(rest ->
+            awaitingMembers(call, () -> administration.alter(call.caller, rest))
+                .exceptionally(failure -> incomplete(existing, rest, status == 201, failure)))
         .orElseGet(() -> completedFuture(existing))
         .thenCompose(keyspace -> withIndexes(call, wanted, keyspace, status == 201))
         .thenApply(keyspace -> describe(call, status, keyspace));
@@ -201,12 +193,10 @@ public record KeyspaceRoutes(KeyspaceAdministration administration) {
         "dropping a keyspace deletes all its rows; to proceed, add ?confirm=" + name);
     var request = DropKeyspaceRequest.newBuilder().setName(name).build();
     return Deadlines.ofChange(call, administration.drop(call.caller, request))
-        .handle(
-            (done, failure) ->
-                failure == null
-                        || CapstanException.from(failure).failure() == Failure.KEYSPACE_UNKNOWN
-                    ? Json.response(200, json -> json.field("existed", failure == null))
-                    : Errors.of(failure, false));
+        .handle((done, failure) ->
+            failure == null || CapstanException.from(failure).failure() == Failure.KEYSPACE_UNKNOWN
+                ? Json.response(200, json -> json.field("existed", failure == null))
+                : Errors.of(failure, false));
   }
 
   private static WebResponse describe(Call call, int status, Keyspace keyspace) {

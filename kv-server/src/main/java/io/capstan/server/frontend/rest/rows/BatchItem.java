@@ -207,18 +207,16 @@ public final class BatchItem {
     boolean keep = flag("keep_expiry");
     BatchWrite.Write.Builder write = BatchWrite.Write.newBuilder();
     return condition()
-        .map(
-            when ->
-                write.setCompareAndSet(
-                    when.setKey(key).setValue(value).setTtlMillis(ttl).setKeepExpiry(keep)))
-        .orElseGet(
-            () ->
-                write.setPut(
-                    Put.newBuilder()
-                        .setKey(key)
-                        .setValue(value)
-                        .setTtlMillis(ttl)
-                        .setKeepExpiry(keep)));
+        .map(when ->
+            write.setCompareAndSet(
+                when.setKey(key).setValue(value).setTtlMillis(ttl).setKeepExpiry(keep)))
+        .orElseGet(() ->
+            write.setPut(
+                Put.newBuilder()
+                    .setKey(key)
+                    .setValue(value)
+                    .setTtlMillis(ttl)
+                    .setKeepExpiry(keep)));
   }
 
   private BatchWrite.Write.Builder delete(ByteString key) {

@@ -33,11 +33,10 @@ import java.util.stream.IntStream;
 public record BatchRoute(Call call, BulkWork work) {
   public CompletionStage<WebResponse> serve() {
     return work.compute(call, () -> BatchParser.batch(call))
-        .thenCompose(
-            batch ->
-                batch.hasBatchWrite()
-                    ? write(batch)
-                    : work.read(call, () -> get(batch.getBatchGet().getKeysList())));
+        .thenCompose(batch ->
+            batch.hasBatchWrite()
+                ? write(batch)
+                : work.read(call, () -> get(batch.getBatchGet().getKeysList())));
   }
 
   private CompletionStage<WebResponse> write(Operation batch) {
@@ -79,17 +78,16 @@ public record BatchRoute(Call call, BulkWork work) {
     Operation get =
         Operation.newBuilder().setBatchGet(BatchGet.newBuilder().addAllKeys(keys)).build();
     return call.execute(get)
-        .thenApply(
-            outcome -> {
-              long bytes = bytesBefore;
-              for (int i = 0; i < keys.size(); i++) {
-                GetResult row = outcome.getBatchGet().getResults(i);
-                rows.put(keys.get(i), row);
-                bytes += keys.get(i).size() + row.getValue().size();
-              }
-              Limits.checkBatchAnswer(bytes);
-              return bytes;
-            });
+        .thenApply(outcome -> {
+          long bytes = bytesBefore;
+          for (int i = 0; i < keys.size(); i++) {
+            GetResult row = outcome.getBatchGet().getResults(i);
+            rows.put(keys.get(i), row);
+            bytes += keys.get(i).size() + row.getValue().size();
+          }
+          Limits.checkBatchAnswer(bytes);
+          return bytes;
+        });
   }
 
   /**

@@ -69,11 +69,10 @@ record DeletionBounds(Call call, BulkWork work) {
     return work.collect(
             reader, () -> reader.scan(scan.setLimit(1).build(), false), Outcome::getScan)
         .thenApply(this::checked)
-        .thenCompose(
-            page ->
-                page.getRowsCount() > 0 || page.getNext().isEmpty()
-                    ? completedFuture(true)
-                    : checkFirstKey(page.getNext()));
+        .thenCompose(page ->
+            page.getRowsCount() > 0 || page.getNext().isEmpty()
+                ? completedFuture(true)
+                : checkFirstKey(page.getNext()));
   }
 
   /**

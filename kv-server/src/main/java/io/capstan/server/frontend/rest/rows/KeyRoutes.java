@@ -102,11 +102,10 @@ public final class KeyRoutes {
     Touch.Builder touch = Touch.newBuilder().setKey(call.key()).setTtlMillis(ttl(call));
     return call.write(Operation.newBuilder().setTouch(touch).build())
         .thenApply(Outcome::getTouch)
-        .thenApply(
-            result ->
-                result.getExisted()
-                    ? written(json -> Json.version(json, result.getVersion()), result.getVersion())
-                    : Errors.absent("key"));
+        .thenApply(result ->
+            result.getExisted()
+                ? written(json -> Json.version(json, result.getVersion()), result.getVersion())
+                : Errors.absent("key"));
   }
 
   private static CompletionStage<WebResponse> compareAndSet(
@@ -135,11 +134,10 @@ public final class KeyRoutes {
             (header, key) ->
                 header.setIdempotencyKey(index == 0 ? key : IdempotencyKeys.forShard(key, index)))
         .thenApply(Outcome::getCompareAndSet)
-        .thenCompose(
-            result ->
-                result.getApplied() || index == writes.size() - 1
-                    ? completedFuture(compared(write, result))
-                    : firstThatHolds(call, writes, index + 1));
+        .thenCompose(result ->
+            result.getApplied() || index == writes.size() - 1
+                ? completedFuture(compared(write, result))
+                : firstThatHolds(call, writes, index + 1));
   }
 
   private static WebResponse compared(CompareAndSet write, CompareAndSetResult result) {

@@ -52,19 +52,18 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
     boolean isPinned = call.incarnationOf(call.keyspaceName()) != 0;
     Keyspace keyspace = call.bindKeyspace();
     return serve(keyspace)
-        .exceptionallyCompose(
-            failure -> {
-              if (isPinned
-                  || CapstanException.from(failure).failure() != Failure.KEYSPACE_GONE
-                  || !call.backend
-                      .state()
-                      .converted()
-                      .hasReplaced(keyspace.getName(), keyspace.getIncarnation())) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              call.unbindKeyspace();
-              return serve();
-            });
+        .exceptionallyCompose(failure -> {
+          if (isPinned
+              || CapstanException.from(failure).failure() != Failure.KEYSPACE_GONE
+              || !call.backend
+                  .state()
+                  .converted()
+                  .hasReplaced(keyspace.getName(), keyspace.getIncarnation())) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          call.unbindKeyspace();
+          return serve();
+        });
   }
 
   private CompletionStage<WebResponse> serve(Keyspace keyspace) {
@@ -189,13 +188,12 @@ public record RangeDeleteRoute(Call call, BulkWork work) {
               .exceptionally(failure -> DeletionProgress.failed(failure, deletion.firstKey()));
       sum = sum.thenCombine(written, DeletionProgress::plus);
     }
-    return sum.thenCompose(
-        progress ->
-            work.compute(
-                call,
-                () -> {
-                  forks.forEach(call::join);
-                  return progress;
-                }));
+    return sum.thenCompose(progress ->
+        work.compute(
+            call,
+            () -> {
+              forks.forEach(call::join);
+              return progress;
+            }));
   }
 }

@@ -67,12 +67,11 @@ public final class ScanRoute {
     }
     return CompletableFuture.completedFuture(page)
         .thenCompose(Supplier::get)
-        .exceptionallyCompose(
-            failure ->
-                CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE
-                        && call.followConversion()
-                    ? acrossConversions(page)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE
+                    && call.followConversion()
+                ? acrossConversions(page)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<WebResponse> scanPage() {

@@ -419,9 +419,8 @@ final class FollowerAppender {
         group
             .links()
             .call(follower.getId(), method, request, priority)
-            .handle(
-                (reply, failure) ->
-                    failure == null ? () -> onReply.accept(reply) : () -> failed(sentIn, failure));
+            .handle((reply, failure) ->
+                failure == null ? () -> onReply.accept(reply) : () -> failed(sentIn, failure));
     group.onCompletion(this, outcome, Runnable::run);
   }
 

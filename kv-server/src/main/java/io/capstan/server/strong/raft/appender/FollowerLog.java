@@ -245,10 +245,9 @@ final class FollowerLog extends LogAppenderBase {
         .links()
         .loop()
         .blocking()
-        .execute(
-            () -> {
-              group.announceTerm(term);
-              onFollowerTerm(term);
-            });
+        .execute(() -> {
+          group.announceTerm(term);
+          onFollowerTerm(term);
+        });
   }
 }

@@ -133,14 +133,13 @@ public final class GroupAppenders {
 
   /** Sends a node its commit notice without the usual delay, because a read there waits for it. */
   public void expediteCommit(String node, long index) {
-    loop.execute(
-        () -> {
-          for (FollowerAppender appender : appenders) {
-            if (appender.node().equals(node) && appender.awaitCommit(index)) {
-              advanceSoon();
-            }
-          }
-        });
+    loop.execute(() -> {
+      for (FollowerAppender appender : appenders) {
+        if (appender.node().equals(node) && appender.awaitCommit(index)) {
+          advanceSoon();
+        }
+      }
+    });
   }
 
   private void reportReaders(RaftPeerId follower) {
@@ -227,12 +226,11 @@ public final class GroupAppenders {
 
   void start(FollowerLog log) {
     loop.blocking()
-        .execute(
-            () -> {
-              log.retireIfRemoved();
-              appenders.add(new FollowerAppender(log, this));
-              advanceSoon();
-            });
+        .execute(() -> {
+          log.retireIfRemoved();
+          appenders.add(new FollowerAppender(log, this));
+          advanceSoon();
+        });
   }
 
   /** Wakes the loop after an append. Never blocks. */

@@ -71,13 +71,12 @@ public final class LostEntrySearch {
             voters.stream()
                 .map(voter -> lastEntryOf(voter).thenAccept(last -> ends.put(voter, last)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (done, failure) -> {
-              if (failure == null && isVoter) {
-                boundByAll(ends.values());
-              }
-              return null;
-            });
+        .handle((done, failure) -> {
+          if (failure == null && isVoter) {
+            boundByAll(ends.values());
+          }
+          return null;
+        });
   }
 
   /** Asks a voter for its last entry, which is a sufficient bound if the voter is the leader. */
@@ -89,16 +88,15 @@ public final class LostEntrySearch {
     var ping = VoterConnections.ping(replica.getMemberId(), voter);
     return links
         .call(voter, RaftMethod.REQUEST_VOTE, ping, Priority.NORMAL)
-        .thenApply(
-            reply -> {
-              RequestVoteReplyProto answer = reply.body();
-              TermIndex last = TermIndex.valueOf(answer.getLastEntry());
-              if (answer.getTerm() == ledTerm) {
-                lost.boundBy(last);
-              }
-              // Ratis reports an empty log as entry 0 of term 0, which no log has.
-              return last.getTerm() > 0 ? last : termIndex(LogPosition.NOTHING);
-            });
+        .thenApply(reply -> {
+          RequestVoteReplyProto answer = reply.body();
+          TermIndex last = TermIndex.valueOf(answer.getLastEntry());
+          if (answer.getTerm() == ledTerm) {
+            lost.boundBy(last);
+          }
+          // Ratis reports an empty log as entry 0 of term 0, which no log has.
+          return last.getTerm() > 0 ? last : termIndex(LogPosition.NOTHING);
+        });
   }
 
   private void boundByAll(Collection<TermIndex> others) {

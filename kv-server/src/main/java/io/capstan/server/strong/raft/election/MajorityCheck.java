@@ -30,13 +30,12 @@ public record MajorityCheck(RaftGroup group, RaftLinks links) {
     for (RaftPeer voter : group.peers()) {
       pings.add(
           ping(voter.getId())
-              .thenRun(
-                  () -> {
-                    answered.add(RaftPeerSpec.nodeIdOf(voter.getId().toString()));
-                    if (group.isMajority(answered)) {
-                      majority.complete(null);
-                    }
-                  }));
+              .thenRun(() -> {
+                answered.add(RaftPeerSpec.nodeIdOf(voter.getId().toString()));
+                if (group.isMajority(answered)) {
+                  majority.complete(null);
+                }
+              }));
     }
     Futures.onCompletion(
         CompletableFuture.allOf(pings.toArray(CompletableFuture<?>[]::new)),

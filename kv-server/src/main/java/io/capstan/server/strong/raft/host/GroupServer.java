@@ -346,10 +346,9 @@ final class GroupServer {
           .setServerId(peerId())
           .setProperties(RatisProperties.of(settings, directory.root()))
           .setParameters(created.parameters())
-          .setStateMachineRegistry(
-              id ->
-                  Objects.requireNonNull(
-                      machines.get(id), () -> "the state of " + id + " was not restored"))
+          .setStateMachineRegistry(id ->
+              Objects.requireNonNull(
+                  machines.get(id), () -> "the state of " + id + " was not restored"))
           .build();
     } catch (IOException | RuntimeException e) {
       created.close();

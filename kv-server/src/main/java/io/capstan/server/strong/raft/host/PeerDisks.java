@@ -49,14 +49,13 @@ final class PeerDisks {
     reports.values().removeIf(report -> now - report.lastNanos() > EXPIRY_NANOS);
     long ownNanos = Math.min(own.toNanos(), HUNG.toNanos());
     Set<String> next = new TreeSet<>();
-    reports.forEach(
-        (node, report) -> {
-          int factor = healthier.contains(node) ? FACTOR_TO_STAY : FACTOR_TO_ENTER;
-          if (report.lastNanos() - report.firstNanos() >= PROBE_NANOS
-              && report.latency().toNanos() < ownNanos / factor) {
-            next.add(node);
-          }
-        });
+    reports.forEach((node, report) -> {
+      int factor = healthier.contains(node) ? FACTOR_TO_STAY : FACTOR_TO_ENTER;
+      if (report.lastNanos() - report.firstNanos() >= PROBE_NANOS
+          && report.latency().toNanos() < ownNanos / factor) {
+        next.add(node);
+      }
+    });
     healthier = next;
     return next;
   }

@@ -136,15 +136,14 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     var machine = (RatisStateMachine) division.getStateMachine();
     machine.countForCommits(division, leader, follower);
     GroupAppenders appenders =
-        machine.appenders(
-            () ->
-                new GroupAppenders(
-                    division,
-                    links,
-                    spareDelay,
-                    () -> Handover.stepDown(division),
-                    machine.termGate()::announce,
-                    machine.progress()));
+        machine.appenders(() ->
+            new GroupAppenders(
+                division,
+                links,
+                spareDelay,
+                () -> Handover.stepDown(division),
+                machine.termGate()::announce,
+                machine.progress()));
     return appenders.create(leader, follower, () -> RatisInternals.checkLeadership(leader));
   }
 
@@ -212,11 +211,10 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
 
     RaftRpcRequestProto header = request.getServerRequest();
     return send(header, RaftMethod.REQUEST_VOTE, request)
-        .exceptionallyCompose(
-            failure ->
-                failure instanceof TimeoutException
-                    ? send(header, RaftMethod.REQUEST_VOTE, request)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            failure instanceof TimeoutException
+                ? send(header, RaftMethod.REQUEST_VOTE, request)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private void supervise(

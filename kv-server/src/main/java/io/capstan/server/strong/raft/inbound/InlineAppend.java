@@ -36,14 +36,13 @@ final class InlineAppend {
       return followsSender(group, append)
           && group
               .logLock()
-              .tryRun(
-                  () -> {
-                    boolean ready = continuesLog(group, append);
-                    if (ready) {
-                      delivery.run();
-                    }
-                    return ready;
-                  });
+              .tryRun(() -> {
+                boolean ready = continuesLog(group, append);
+                if (ready) {
+                  delivery.run();
+                }
+                return ready;
+              });
     }
   }
 

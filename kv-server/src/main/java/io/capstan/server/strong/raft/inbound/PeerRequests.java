@@ -132,12 +132,11 @@ public final class PeerRequests implements RaftHandler {
       RaftGroup group, AppendEntriesRequestProto request) throws IOException {
     return ((RaftServerAsynchronousProtocol) group.division())
         .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
-        .thenApply(
-            reply -> {
-              RequestGuard.requireNoFailure(group);
-              releaseNotice(group);
-              return DurableAckGuard.check(reply, group.durableIndex());
-            });
+        .thenApply(reply -> {
+          RequestGuard.requireNoFailure(group);
+          releaseNotice(group);
+          return DurableAckGuard.check(reply, group.durableIndex());
+        });
   }
 
   @Override

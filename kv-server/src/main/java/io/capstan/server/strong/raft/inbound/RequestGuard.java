@@ -35,11 +35,10 @@ final class RequestGuard {
   static RaftGroup requireStarted(Optional<RaftGroup> replica) {
     return replica
         .filter(group -> group.running() || group.isJoining())
-        .orElseThrow(
-            () ->
-                Status.FAILED_PRECONDITION
-                    .withDescription("the group is not running")
-                    .asRuntimeException());
+        .orElseThrow(() ->
+            Status.FAILED_PRECONDITION
+                .withDescription("the group is not running")
+                .asRuntimeException());
   }
 
   /** Withholds the reply of a failed replica, whose term may not be on disk. */

@@ -156,12 +156,11 @@ public final class RaftLinks {
     resolved.clear();
     expire(normal, timeoutNanos);
 
-    bulk.forEach(
-        (address, connection) -> {
-          if (!normal.containsKey(address)) {
-            connection.close(new IOException("the peer is unreachable"));
-          }
-        });
+    bulk.forEach((address, connection) -> {
+      if (!normal.containsKey(address)) {
+        connection.close(new IOException("the peer is unreachable"));
+      }
+    });
     expire(bulk, BULK_TIMEOUTS * timeoutNanos);
     if (!normal.isEmpty()) {
       sweepSoon();
@@ -183,12 +182,11 @@ public final class RaftLinks {
 
   /** Closes the connections, and fails all current and later calls. */
   public void close() {
-    loop.execute(
-        () -> {
-          closed = true;
-          normal.values().forEach(connection -> connection.close(stopping()));
-          bulk.values().forEach(connection -> connection.close(stopping()));
-        });
+    loop.execute(() -> {
+      closed = true;
+      normal.values().forEach(connection -> connection.close(stopping()));
+      bulk.values().forEach(connection -> connection.close(stopping()));
+    });
   }
 
   private static IOException stopping() {

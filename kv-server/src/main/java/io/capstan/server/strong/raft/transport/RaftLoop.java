@@ -68,12 +68,11 @@ public final class RaftLoop implements Executor, AutoCloseable {
   /** Runs a task after a delay, and logs its exception. Must be called on the loop. */
   public Future<?> schedule(Runnable task, long delayNanos) {
     return loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS)
-        .addListener(
-            done -> {
-              if (!done.isSuccess() && !done.isCancelled()) {
-                LOG.error("A scheduled Raft task failed", done.cause());
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess() && !done.isCancelled()) {
+            LOG.error("A scheduled Raft task failed", done.cause());
+          }
+        });
   }
 
   /** Returns the executor for tasks that can block. */

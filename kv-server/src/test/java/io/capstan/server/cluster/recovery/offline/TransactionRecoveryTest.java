@@ -249,9 +249,8 @@ class TransactionRecoveryTest {
     try (RowStore.View view = store.snapshot()) {
       for (RowKey prefix : List.of(keys.row(KEYSPACE, ByteString.EMPTY), keys.expiries(KEYSPACE))) {
         view.entries(prefix, RowStore.PageLimit.FIRST)
-            .forEach(
-                entry ->
-                    entries.add(Arrays.toString(entry.key()) + Arrays.toString(entry.value())));
+            .forEach(entry ->
+                entries.add(Arrays.toString(entry.key()) + Arrays.toString(entry.value())));
       }
     }
     return entries;

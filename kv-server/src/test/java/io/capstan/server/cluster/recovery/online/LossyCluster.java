@@ -227,10 +227,9 @@ final class LossyCluster implements Substitutes, AutoCloseable {
         "the shards are restored",
         () ->
             shards().stream()
-                .allMatch(
-                    shard ->
-                        shard.getReplicasCount() == count
-                            && running.containsAll(shard.getReplicasList())));
+                .allMatch(shard ->
+                    shard.getReplicasCount() == count
+                        && running.containsAll(shard.getReplicasList())));
     Await.untilPollingSlowly(
         "the slices are restored",
         () ->
@@ -286,12 +285,11 @@ final class LossyCluster implements Substitutes, AutoCloseable {
         "the replicas agree",
         () ->
             running.stream()
-                    .flatMap(
-                        id ->
-                            admin(id)
-                                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
-                                .getShardsList()
-                                .stream())
+                    .flatMap(id ->
+                        admin(id)
+                            .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+                            .getShardsList()
+                            .stream())
                     .filter(status -> status.getShard() == shard)
                     .map(ShardStatus::getAppliedIndex)
                     .distinct()

@@ -136,13 +136,12 @@ class OnlineRecoveryTest {
               KindCase.RESTART)) {
         var run =
             new RecoveryRun(
-                cluster.driver(
-                    (node, step) -> {
-                      if (step.getKindCase() == kind
-                          && (node.equals("n2") || step.hasRestartMetadata())) {
-                        throw new CancellationException();
-                      }
-                    }),
+                cluster.driver((node, step) -> {
+                  if (step.getKindCase() == kind
+                      && (node.equals("n2") || step.hasRestartMetadata())) {
+                    throw new CancellationException();
+                  }
+                }),
                 lost);
         assertThrows(CancellationException.class, run::run, kind::toString);
         cluster.stop("n2");
@@ -151,12 +150,11 @@ class OnlineRecoveryTest {
       // Another run overtakes this one.
       var overtaken =
           new RecoveryRun(
-              cluster.driver(
-                  (node, step) -> {
-                    if (step.hasRestart() && node.equals("n1")) {
-                      assertTrue(cluster.recover(lost).getSummary().getRestartedMetadata());
-                    }
-                  }),
+              cluster.driver((node, step) -> {
+                if (step.hasRestart() && node.equals("n1")) {
+                  assertTrue(cluster.recover(lost).getSummary().getRestartedMetadata());
+                }
+              }),
               lost);
       assertTrue(
           assertThrows(CapstanException.class, overtaken::run)
@@ -230,17 +228,16 @@ class OnlineRecoveryTest {
       cluster.stop("n3");
       var inspections = new AtomicInteger();
       RecoveryEnvironment driver =
-          cluster.driver(
-              (node, step) -> {
-                if (step.hasInspect() && node.equals("n1")) {
-                  assertTrue(inspections.incrementAndGet() < 5, "the plan never commits");
-                  var create =
-                      CreateKeyspaceRequest.newBuilder()
-                          .setName("new" + inspections)
-                          .setMode(Mode.MODE_STRONG);
-                  LossyCluster.retry(() -> cluster.admin(node).createKeyspace(create.build()));
-                }
-              });
+          cluster.driver((node, step) -> {
+            if (step.hasInspect() && node.equals("n1")) {
+              assertTrue(inspections.incrementAndGet() < 5, "the plan never commits");
+              var create =
+                  CreateKeyspaceRequest.newBuilder()
+                      .setName("new" + inspections)
+                      .setMode(Mode.MODE_STRONG);
+              LossyCluster.retry(() -> cluster.admin(node).createKeyspace(create.build()));
+            }
+          });
 
       RecoveryReport report = new RecoveryRun(driver, List.of("n3")).run();
 
@@ -262,19 +259,18 @@ class OnlineRecoveryTest {
       var rejoin = MetadataCommand.newBuilder();
       rejoin.getRejoinNodeBuilder().setOptedIn(true).setNode(replaced);
       RecoveryEnvironment racing =
-          cluster.driver(
-              (node, step) -> {
-                if (step.hasFence() && node.equals("n2")) {
-                  Await.untilPollingSlowly(
-                      "n3 has rejoined",
-                      () ->
-                          Await.result(
-                              driver
-                                  .metadata()
-                                  .propose(rejoin.build())
-                                  .handle((done, failure) -> failure == null)));
-                }
-              });
+          cluster.driver((node, step) -> {
+            if (step.hasFence() && node.equals("n2")) {
+              Await.untilPollingSlowly(
+                  "n3 has rejoined",
+                  () ->
+                      Await.result(
+                          driver
+                              .metadata()
+                              .propose(rejoin.build())
+                              .handle((done, failure) -> failure == null)));
+            }
+          });
 
       var refusal =
           assertThrows(CapstanException.class, new RecoveryRun(racing, List.of("n3"))::run);
@@ -552,12 +548,10 @@ class OnlineRecoveryTest {
     Map<String, Boolean> outcomes = new HashMap<>();
     report
         .getInDoubtList()
-        .forEach(
-            doubt ->
-                doubt
-                    .getKeysList()
-                    .forEach(
-                        key -> outcomes.put(key.getKey().toStringUtf8(), doubt.getCommitted())));
+        .forEach(doubt ->
+            doubt
+                .getKeysList()
+                .forEach(key -> outcomes.put(key.getKey().toStringUtf8(), doubt.getCommitted())));
     return outcomes;
   }
 

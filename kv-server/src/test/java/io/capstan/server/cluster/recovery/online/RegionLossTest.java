@@ -96,11 +96,10 @@ class RegionLossTest {
         setCount(cluster, "us", replicas);
         awaitMoves(cluster, () -> keys.add(put(cluster, "eu", "k" + keys.size())));
       }
-      LossyCluster.retry(
-          () ->
-              cluster
-                  .admin("n3")
-                  .setLeaderRegions(SetLeaderRegionsRequest.newBuilder().addRegions("us").build()));
+      LossyCluster.retry(() ->
+          cluster
+              .admin("n3")
+              .setLeaderRegions(SetLeaderRegionsRequest.newBuilder().addRegions("us").build()));
       awaitMoves(cluster, () -> {});
       Await.untilPollingSlowly(
           "us has every write", () -> keys.stream().allMatch(key -> isInUs(cluster, key)));

@@ -92,18 +92,16 @@ class ShardRestartTest {
   @Test
   void eachShardHasExactlyTheRowsOfItsSlicesAndNoSessions() {
     Map.of(0, KEPT, 3, COPIED)
-        .forEach(
-            (shard, slices) -> {
-              assertEquals(new LogPosition(1, INDEX), open(shard).position());
-              assertEquals(0, open(shard).sessions());
-              keys.stream()
-                  .map(Commands::text)
-                  .forEach(
-                      key ->
-                          assertEquals(
-                              SliceRanges.keyFilter(slices, false).test(key),
-                              rows(shard).get(PLAIN, key) != null));
-            });
+        .forEach((shard, slices) -> {
+          assertEquals(new LogPosition(1, INDEX), open(shard).position());
+          assertEquals(0, open(shard).sessions());
+          keys.stream()
+              .map(Commands::text)
+              .forEach(key ->
+                  assertEquals(
+                      SliceRanges.keyFilter(slices, false).test(key),
+                      rows(shard).get(PLAIN, key) != null));
+        });
   }
 
   @Test

@@ -103,21 +103,18 @@ class VerdictsTest {
   private void intent(int shard, long index) {
     var lock =
         Intent.Lock.newBuilder().setKey(ByteString.copyFromUtf8("key" + shard)).setDelete(true);
-    evidence.add(
-        search ->
-            search.add(
-                shard,
-                Intent.newBuilder().setAttempt(attempt).setIndex(index).addLocks(lock).build()));
+    evidence.add(search ->
+        search.add(
+            shard, Intent.newBuilder().setAttempt(attempt).setIndex(index).addLocks(lock).build()));
   }
 
   private void log(int shard, TransactionCommand.Builder message) {
-    evidence.add(
-        search ->
-            search.add(
-                shard,
-                ShardEntry.newBuilder()
-                    .addCommands(Command.newBuilder().setTransaction(message))
-                    .build()));
+    evidence.add(search ->
+        search.add(
+            shard,
+            ShardEntry.newBuilder()
+                .addCommands(Command.newBuilder().setTransaction(message))
+                .build()));
   }
 
   private TransactionCommand.Builder resolve(long index, long version) {

@@ -78,13 +78,11 @@ class ReplicationTest {
     assertTrue(appends < 2 * ENTRIES, "appends: " + appends);
     cluster
         .running()
-        .forEach(
-            node ->
-                Await.result(
-                    node.group()
-                        .awaitApplied(
-                            cluster.awaitLeader().group().applied().index(),
-                            cluster.inSeconds(30))));
+        .forEach(node ->
+            Await.result(
+                node.group()
+                    .awaitApplied(
+                        cluster.awaitLeader().group().applied().index(), cluster.inSeconds(30))));
   }
 
   @Test

@@ -139,11 +139,10 @@ class RatisPropertiesTest {
     try {
       CountDownLatch running = new CountDownLatch(4);
       for (int i = 0; i < 4; i++) {
-        pool.execute(
-            () -> {
-              running.countDown();
-              awaitAll(running);
-            });
+        pool.execute(() -> {
+          running.countDown();
+          awaitAll(running);
+        });
       }
       Await.until("all four run", () -> running.getCount() == 0);
     } finally {

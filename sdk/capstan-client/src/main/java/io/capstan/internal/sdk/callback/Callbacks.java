@@ -67,12 +67,11 @@ public final class Callbacks implements Executor {
   private static boolean offer(Executor executor, Runnable task) {
     AtomicBoolean claimed = new AtomicBoolean();
     try {
-      executor.execute(
-          () -> {
-            if (!claimed.getAndSet(true)) {
-              task.run();
-            }
-          });
+      executor.execute(() -> {
+        if (!claimed.getAndSet(true)) {
+          task.run();
+        }
+      });
       return true;
     } catch (RuntimeException e) {
       if (claimed.getAndSet(true)) {

@@ -96,25 +96,22 @@ final class CombinedAttempt {
     long start = ticker.nanos();
     return keyspace
         .get(key)
-        .thenCompose(
-            answer -> {
-              requestNanos = ticker.nanos() - start;
-              read = answer;
-              value = answer.value().map(row -> UnsafeByteOperations.unsafeWrap(row.bytes()));
-              watchable = !keyspace.isDescriptionCurrent();
-              return keyspace.described();
-            })
-        .thenCompose(
-            described -> {
-              metadata = described.orElse(metadata);
-              watchable |= metadata.hasHistory() || FeedOptions.isOn(metadata);
-              return evaluate();
-            })
-        .exceptionally(
-            thrown -> {
-              calls().forEach(call -> call.fail(reworded(thrown)));
-              return CombinedWrite.Outcome.NONE;
-            });
+        .thenCompose(answer -> {
+          requestNanos = ticker.nanos() - start;
+          read = answer;
+          value = answer.value().map(row -> UnsafeByteOperations.unsafeWrap(row.bytes()));
+          watchable = !keyspace.isDescriptionCurrent();
+          return keyspace.described();
+        })
+        .thenCompose(described -> {
+          metadata = described.orElse(metadata);
+          watchable |= metadata.hasHistory() || FeedOptions.isOn(metadata);
+          return evaluate();
+        })
+        .exceptionally(thrown -> {
+          calls().forEach(call -> call.fail(reworded(thrown)));
+          return CombinedWrite.Outcome.NONE;
+        });
   }
 
   /** Rewords an EVENTUAL keyspace's rejection of level STRONG, which the caller did not choose. */
@@ -179,15 +176,14 @@ final class CombinedAttempt {
     CompletableFuture<Boolean> returned = running.thenApply(evaluation -> true);
     queue.whenShared(
         () -> Futures.ignoreFailure(Timers.pooled().completeAfter(timeout, returned, false)));
-    return returned.thenAccept(
-        inTime -> {
-          if (inTime) {
-            stage(call, running.join());
-          } else {
-            call.delayedBy("its function was slow while other calls waited for this key");
-            Futures.reportFailure(running.thenRun(() -> call.caller().queues().add(call)));
-          }
-        });
+    return returned.thenAccept(inTime -> {
+      if (inTime) {
+        stage(call, running.join());
+      } else {
+        call.delayedBy("its function was slow while other calls waited for this key");
+        Futures.reportFailure(running.thenRun(() -> call.caller().queues().add(call)));
+      }
+    });
   }
 
   private void stage(ReadModifyWrite call, ReadModifyWrite.Evaluation evaluation) {

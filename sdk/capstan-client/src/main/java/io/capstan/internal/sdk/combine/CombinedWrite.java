@@ -72,11 +72,10 @@ public final class CombinedWrite {
     return request
         .apply(within(earliestDeadline()))
         .thenApply(answer -> answered(answer, answer.value().applied()))
-        .exceptionallyCompose(
-            thrown ->
-                Futures.unwrap(thrown) instanceof UnknownWriteException unknown
-                    ? unanswered(unknown)
-                    : failed(thrown));
+        .exceptionallyCompose(thrown ->
+            Futures.unwrap(thrown) instanceof UnknownWriteException unknown
+                ? unanswered(unknown)
+                : failed(thrown));
   }
 
   private Outcome answered(Answer<?> answer, boolean applied) {
@@ -118,18 +117,17 @@ public final class CombinedWrite {
     return Timers.pooled()
         .failAfter(limit, retry(unknown.write(), CallDeadline.after(limit)).copy())
         .thenApply(answer -> answered(answer, isApplied(answer.value())))
-        .exceptionallyCompose(
-            thrown -> {
-              if (Futures.unwrap(thrown) instanceof TimeoutException
-                  || UnknownWrite.of(thrown).isPresent()) {
-                return resolve(unknown);
-              }
-              // A lookup of the outcome fences the write, and the remaining calls try again.
-              if (!RawFailures.isFor(Failure.FENCED, thrown)) {
-                writers.forEach(call -> call.fail(thrown));
-              }
-              return CompletableFuture.completedStage(Outcome.NONE);
-            });
+        .exceptionallyCompose(thrown -> {
+          if (Futures.unwrap(thrown) instanceof TimeoutException
+              || UnknownWrite.of(thrown).isPresent()) {
+            return resolve(unknown);
+          }
+          // A lookup of the outcome fences the write, and the remaining calls try again.
+          if (!RawFailures.isFor(Failure.FENCED, thrown)) {
+            writers.forEach(call -> call.fail(thrown));
+          }
+          return CompletableFuture.completedStage(Outcome.NONE);
+        });
   }
 
   private static boolean isApplied(WriteResult result) {
@@ -153,11 +151,10 @@ public final class CombinedWrite {
     var started =
         within(deadline.left())
             .retry(write)
-            .exceptionallyCompose(
-                thrown ->
-                    combined && !deadline.isNear() && UnknownWrite.of(thrown).isPresent()
-                        ? fence(write, deadline, thrown)
-                        : CompletableFuture.failedStage(thrown))
+            .exceptionallyCompose(thrown ->
+                combined && !deadline.isNear() && UnknownWrite.of(thrown).isPresent()
+                    ? fence(write, deadline, thrown)
+                    : CompletableFuture.failedStage(thrown))
             .toCompletableFuture();
     latestRetry = started;
     Futures.onCompletion(started, (answer, thrown) -> forgetIfAbandoned(write));
@@ -172,14 +169,13 @@ public final class CombinedWrite {
       UnknownWrite write, CallDeadline deadline, Throwable unknown) {
     return queues
         .outcome(write.requestId(), deadline.left())
-        .handle(
-            (outcome, thrown) -> {
-              if (outcome instanceof WriteOutcome.Never never) {
-                write.forget();
-                throw CapstanException.of(never.failure(), never.reason());
-              }
-              throw new CompletionException(Futures.unwrap(unknown));
-            });
+        .handle((outcome, thrown) -> {
+          if (outcome instanceof WriteOutcome.Never never) {
+            write.forget();
+            throw CapstanException.of(never.failure(), never.reason());
+          }
+          throw new CompletionException(Futures.unwrap(unknown));
+        });
   }
 
   private void forgetIfAbandoned(UnknownWrite write) {
@@ -201,11 +197,10 @@ public final class CombinedWrite {
     Function<Duration, CompletableFuture<WriteResult>> settle =
         limit ->
             retry(write, CallDeadline.after(limit))
-                .thenApply(
-                    answer -> {
-                      caller.observe(session);
-                      return answer.value();
-                    });
+                .thenApply(answer -> {
+                  caller.observe(session);
+                  return answer.value();
+                });
     return new Unresolved(unknown, settle, forget);
   }
 

@@ -123,11 +123,10 @@ public final class ReadModifyWrite {
     if (kind != Kind.UPDATE) {
       return modifier
           .prepare(input)
-          .handle(
-              (ready, thrown) ->
-                  thrown == null
-                      ? apply(input)
-                      : new Evaluation(input, Optional.empty(), Futures.unwrap(thrown)));
+          .handle((ready, thrown) ->
+              thrown == null
+                  ? apply(input)
+                  : new Evaluation(input, Optional.empty(), Futures.unwrap(thrown)));
     }
     Source current = new Source(read);
     boolean reusable = source != null && source.isSameOrTouched(current);

@@ -27,9 +27,8 @@ final class ConsumerLag {
     BitSet slices = new BitSet();
     bookmark
         .getCursorsList()
-        .forEach(
-            cursor ->
-                slices.set(cursor.getFirstSlice(), cursor.getFirstSlice() + cursor.getSlices()));
+        .forEach(cursor ->
+            slices.set(cursor.getFirstSlice(), cursor.getFirstSlice() + cursor.getSlices()));
     return slices;
   }
 

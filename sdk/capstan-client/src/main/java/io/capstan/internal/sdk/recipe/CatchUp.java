@@ -60,11 +60,10 @@ public final class CatchUp {
   private CompletionStage<Optional<Delta>> read(Position from, int pagesLeft) {
     return RawFailures.unless(
             Failure.REVISION_COMPACTED, shard.changes(request.setFrom(from).build()))
-        .thenCompose(
-            page ->
-                page.isEmpty() || page.get().getWithheld()
-                    ? completedFuture(Optional.empty())
-                    : add(page.get(), pagesLeft - 1));
+        .thenCompose(page ->
+            page.isEmpty() || page.get().getWithheld()
+                ? completedFuture(Optional.empty())
+                : add(page.get(), pagesLeft - 1));
   }
 
   private CompletionStage<Optional<Delta>> add(ChangesResult page, int pagesLeft) {

@@ -64,21 +64,19 @@ public record Claim(
   /** Deletes the item. A failure keeps the lease, so that the write can still be settled. */
   public CompletionStage<HistoryResult> finish() {
     return deleteIfHeld(item, markOf(item))
-        .thenApply(
-            result -> {
-              lease.release();
-              return result;
-            });
+        .thenApply(result -> {
+          lease.release();
+          return result;
+        });
   }
 
   /** Returns the item to the queue, ignoring failures because the lease expires anyway. */
   public CompletionStage<Boolean> release() {
     return RawFailures.forgetIfUnknown(deleteIfHeld(markOf(item)))
-        .handle(
-            (result, failure) -> {
-              lease.release();
-              return true;
-            });
+        .handle((result, failure) -> {
+          lease.release();
+          return true;
+        });
   }
 
   private CompletionStage<HistoryResult> deleteIfHeld(ByteString... keys) {

@@ -126,14 +126,13 @@ public final class LockRows {
                 tx -> {
                   tx.require(keyspace(), incarnation, holder, version, LockRows::takenOver);
                   return tx.get(keyspace(), alive)
-                      .thenApply(
-                          stored -> {
-                            boolean ours = Arrays.equals(stored.orElse(null), id);
-                            if (ours) {
-                              tx.put(keyspace(), alive, id, ttl);
-                            }
-                            return ours;
-                          });
+                      .thenApply(stored -> {
+                        boolean ours = Arrays.equals(stored.orElse(null), id);
+                        if (ours) {
+                          tx.put(keyspace(), alive, id, ttl);
+                        }
+                        return ours;
+                      });
                 },
                 Runnable::run)));
   }
@@ -161,11 +160,10 @@ public final class LockRows {
   }
 
   private static CompletionStage<Boolean> falseIfLost(CompletionStage<Boolean> request) {
-    return request.exceptionallyCompose(
-        thrown ->
-            switch (CapstanException.from(thrown).failure()) {
-              case LEASE_UNKNOWN, KEYSPACE_GONE, KEYSPACE_UNKNOWN -> completedFuture(false);
-              default -> failedFuture(thrown);
-            });
+    return request.exceptionallyCompose(thrown ->
+        switch (CapstanException.from(thrown).failure()) {
+          case LEASE_UNKNOWN, KEYSPACE_GONE, KEYSPACE_UNKNOWN -> completedFuture(false);
+          default -> failedFuture(thrown);
+        });
   }
 }

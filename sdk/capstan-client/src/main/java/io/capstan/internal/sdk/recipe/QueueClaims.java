@@ -98,12 +98,11 @@ public final class QueueClaims {
     return completedFuture(workers.get(0).shard())
         .thenCompose(Supplier::get)
         .thenCompose(shard -> new Round(shard, workers).run())
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null) {
-                workers.forEach(worker -> worker.result().completeExceptionally(failure));
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null) {
+            workers.forEach(worker -> worker.result().completeExceptionally(failure));
+          }
+        });
   }
 
   /** One read and one claim. The workers that it leaves without a result join the next round. */

@@ -79,11 +79,8 @@ final class QueueHead {
   private CompletionStage<QueueHead> advance(ShardHistory shard, int wanted) {
     CompletionStage<Boolean> step =
         complete ? followAll(shard) : free.size() < wanted ? extend(shard) : follow(cached(shard));
-    return step.thenCompose(
-        current ->
-            current && (complete || !free.isEmpty())
-                ? completedFuture(this)
-                : advance(shard, wanted));
+    return step.thenCompose(current ->
+        current && (complete || !free.isEmpty()) ? completedFuture(this) : advance(shard, wanted));
   }
 
   /** Follows a short queue, including its new items, in one request. */
@@ -91,12 +88,11 @@ final class QueueHead {
     return new CatchUp(shard, keys)
         .ifSmall()
         .after(revision)
-        .thenApply(
-            delta -> {
-              delta.ifPresent(this::apply);
-              complete = delta.isPresent() && free.size() < FREE_MAX;
-              return delta.isPresent();
-            });
+        .thenApply(delta -> {
+          delta.ifPresent(this::apply);
+          complete = delta.isPresent() && free.size() < FREE_MAX;
+          return delta.isPresent();
+        });
   }
 
   private CatchUp cached(ShardHistory shard) {
@@ -106,11 +102,10 @@ final class QueueHead {
   private CompletionStage<Boolean> follow(CatchUp changes) {
     return changes
         .after(revision)
-        .thenApply(
-            delta -> {
-              delta.ifPresentOrElse(this::apply, this::clear);
-              return delta.isPresent();
-            });
+        .thenApply(delta -> {
+          delta.ifPresentOrElse(this::apply, this::clear);
+          return delta.isPresent();
+        });
   }
 
   /** Lists the keys beyond the frontier, and brings the others to the same revision. */
@@ -127,15 +122,14 @@ final class QueueHead {
   private CompletionStage<Boolean> merge(ShardHistory shard, HistoryResult page) {
     CompletionStage<Boolean> followed =
         source == null ? completedFuture(true) : follow(cached(shard).through(page.getRevision()));
-    return followed.thenApply(
-        current -> {
-          if (current) {
-            source = shard;
-            revision = page.getRevision();
-            append(page.getRange());
-          }
-          return current;
-        });
+    return followed.thenApply(current -> {
+      if (current) {
+        source = shard;
+        revision = page.getRevision();
+        append(page.getRange());
+      }
+      return current;
+    });
   }
 
   private void append(RangeResult page) {

@@ -61,18 +61,15 @@ public final class RowHold {
     byte[] id = HexFormat.of().formatHex(random).getBytes(US_ASCII);
     long sent = now();
     return rows.acquire(id, value, ttl)
-        .exceptionallyCompose(
-            thrown ->
-                UnknownWrite.of(thrown).map(rows::settle).orElseGet(() -> failedFuture(thrown)))
-        .exceptionallyCompose(
-            thrown -> {
-              UnknownWrite.of(thrown).ifPresent(write -> undo(rows, write, now() + ttl.toNanos()));
-              return failedFuture(
-                  RawFailures.isFor(Failure.OUTCOME_UNKNOWN, thrown) ? tooSlow() : thrown);
-            })
-        .thenApply(
-            acquired ->
-                acquired.map(version -> new RowHold(rows, pollers, id, version, ttl).start(sent)));
+        .exceptionallyCompose(thrown ->
+            UnknownWrite.of(thrown).map(rows::settle).orElseGet(() -> failedFuture(thrown)))
+        .exceptionallyCompose(thrown -> {
+          UnknownWrite.of(thrown).ifPresent(write -> undo(rows, write, now() + ttl.toNanos()));
+          return failedFuture(
+              RawFailures.isFor(Failure.OUTCOME_UNKNOWN, thrown) ? tooSlow() : thrown);
+        })
+        .thenApply(acquired ->
+            acquired.map(version -> new RowHold(rows, pollers, id, version, ttl).start(sent)));
   }
 
   /** Settles a failed acquisition until {@code untilNanos}, and releases the lock if it got it. */
@@ -99,13 +96,12 @@ public final class RowHold {
   /** Sends a release, and returns its first attempt. Retries continue until {@code untilNanos}. */
   private static CompletionStage<Boolean> delete(LockRows rows, byte[] version, long untilNanos) {
     return rows.release(version)
-        .exceptionallyCompose(
-            thrown -> {
-              if (now() - untilNanos < 0 && !RawFailures.isFor(Failure.CLIENT_CLOSED, thrown)) {
-                after(RETRY_NANOS, () -> Futures.ignoreFailure(delete(rows, version, untilNanos)));
-              }
-              return completedFuture(false);
-            });
+        .exceptionallyCompose(thrown -> {
+          if (now() - untilNanos < 0 && !RawFailures.isFor(Failure.CLIENT_CLOSED, thrown)) {
+            after(RETRY_NANOS, () -> Futures.ignoreFailure(delete(rows, version, untilNanos)));
+          }
+          return completedFuture(false);
+        });
   }
 
   private static CapstanException tooSlow() {

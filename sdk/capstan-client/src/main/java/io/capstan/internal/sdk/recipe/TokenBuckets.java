@@ -90,12 +90,11 @@ public record TokenBuckets(long writtenAt, List<Bucket> buckets) {
     return buckets.stream()
         .filter(bucket -> bucket.rate.equals(rate))
         .findFirst()
-        .orElseGet(
-            () ->
-                buckets.stream()
-                    .map(bucket -> bucket.convert(rate, writtenAt))
-                    .max(Comparator.comparingLong(Bucket::fullAt))
-                    .orElseThrow());
+        .orElseGet(() ->
+            buckets.stream()
+                .map(bucket -> bucket.convert(rate, writtenAt))
+                .max(Comparator.comparingLong(Bucket::fullAt))
+                .orElseThrow());
   }
 
   /** Returns the stored form. */

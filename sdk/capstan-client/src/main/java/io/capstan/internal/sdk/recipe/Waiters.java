@@ -101,14 +101,13 @@ public final class Waiters {
     RowRevision oldest = known.rows().values().iterator().next();
     return shard
         .range(Range.newBuilder().setKeys(KeyRanges.one(oldest.getKey())).build())
-        .thenCompose(
-            read -> {
-              Optional<RowRevision> row = read.getRange().getRowsList().stream().findFirst();
-              return row.isPresent() && row.get().getCreated() == oldest.getCreated()
-                  ? completedFuture(new First(row, read.getRevision()))
-                  : refresh(shard, read.getRevision())
-                      .thenCompose(current -> confirmFirst(shard, current));
-            });
+        .thenCompose(read -> {
+          Optional<RowRevision> row = read.getRange().getRowsList().stream().findFirst();
+          return row.isPresent() && row.get().getCreated() == oldest.getCreated()
+              ? completedFuture(new First(row, read.getRevision()))
+              : refresh(shard, read.getRevision())
+                  .thenCompose(current -> confirmFirst(shard, current));
+        });
   }
 
   /** Reads the current members. {@code recent} is an estimate of the shard's revision. */
@@ -120,19 +119,17 @@ public final class Waiters {
     return new CatchUp(shard, keys)
         .ifSmall()
         .after(known.revision())
-        .thenCompose(
-            delta ->
-                delta.isEmpty() ? list(shard) : completedFuture(cache(known.with(delta.get()))));
+        .thenCompose(delta ->
+            delta.isEmpty() ? list(shard) : completedFuture(cache(known.with(delta.get()))));
   }
 
   private CompletionStage<Snapshot> list(ShardHistory shard) {
     return shard
         .range(Range.newBuilder().setKeys(keys).setKeysOnly(true).build())
-        .thenCompose(
-            first ->
-                shard
-                    .allRows(first.getRange())
-                    .thenApply(rows -> cache(Snapshot.of(shard, rows, first.getRevision()))));
+        .thenCompose(first ->
+            shard
+                .allRows(first.getRange())
+                .thenApply(rows -> cache(Snapshot.of(shard, rows, first.getRevision()))));
   }
 
   private synchronized @Nullable Snapshot cached(ShardHistory shard) {
@@ -185,11 +182,10 @@ public final class Waiters {
     public CompletionStage<ChangesResult> changes(ReadChanges predecessor) {
       return (isBehindLocalWaiter() ? mayWatch : completedFuture(true))
           .thenCompose(first -> shard.changes(skipKnown(predecessor)))
-          .thenApply(
-              page -> {
-                recent = page.getRevision();
-                return page;
-              });
+          .thenApply(page -> {
+            recent = page.getRevision();
+            return page;
+          });
     }
 
     private boolean isBehindLocalWaiter() {

@@ -26,14 +26,13 @@ public final class KeyText {
     StringBuilder line = new StringBuilder();
     text.codePoints()
         .limit(KEY_CHARACTERS_MAX)
-        .forEach(
-            c -> {
-              if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
-                line.append("\\u%04x".formatted(c));
-              } else {
-                line.appendCodePoint(c);
-              }
-            });
+        .forEach(c -> {
+          if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+            line.append("\\u%04x".formatted(c));
+          } else {
+            line.appendCodePoint(c);
+          }
+        });
     return text.codePointCount(0, text.length()) > KEY_CHARACTERS_MAX ? line + "…" : "" + line;
   }
 }

@@ -23,23 +23,21 @@ public final class RawFailures {
       Failure reason, CompletionStage<T> request) {
     return request
         .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                isFor(reason, failure)
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            isFor(reason, failure)
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Reports an unknown outcome as UNAVAILABLE, for a write that is harmless to repeat. */
   public static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
     return forgetIfUnknown(write)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    isFor(Failure.OUTCOME_UNKNOWN, failure)
-                        ? CapstanException.of(
-                            Failure.UNAVAILABLE, "the cluster did not respond in time; try again")
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                isFor(Failure.OUTCOME_UNKNOWN, failure)
+                    ? CapstanException.of(
+                        Failure.UNAVAILABLE, "the cluster did not respond in time; try again")
+                    : failure));
   }
 
   /**
@@ -47,11 +45,10 @@ public final class RawFailures {
    * retried, such as those whose rows expire with a lease.
    */
   public static <T> CompletionStage<T> forgetIfUnknown(CompletionStage<T> write) {
-    return write.whenComplete(
-        (done, failure) -> {
-          if (failure != null) {
-            UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
-          }
-        });
+    return write.whenComplete((done, failure) -> {
+      if (failure != null) {
+        UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
+      }
+    });
   }
 }

@@ -49,11 +49,10 @@ class CallbackPoolTest {
     Semaphore running = new Semaphore(0);
     Semaphore gate = new Semaphore(0);
     for (int i = 0; i < 10; i++) {
-      manual.execute(
-          () -> {
-            running.release();
-            gate.acquireUninterruptibly();
-          });
+      manual.execute(() -> {
+        running.release();
+        gate.acquireUninterruptibly();
+      });
     }
     running.acquireUninterruptibly();
     check(2);
@@ -88,14 +87,11 @@ class CallbackPoolTest {
   void theRequestOfAWaitingTaskSkipsTheQueue() {
     AtomicInteger others = new AtomicInteger();
     CompletableFuture<Integer> before = new CompletableFuture<>();
-    Flushes.after(
-        () -> {
-          manual.execute(
-              () ->
-                  before.complete(
-                      CompletableFuture.supplyAsync(others::get, manual.forRequest()).join()));
-          manual.execute(others::incrementAndGet);
-        });
+    Flushes.after(() -> {
+      manual.execute(() ->
+          before.complete(CompletableFuture.supplyAsync(others::get, manual.forRequest()).join()));
+      manual.execute(others::incrementAndGet);
+    });
     assertEquals(0, before.join());
   }
 

@@ -104,22 +104,20 @@ public final class Ledger {
   private void checkRegister(String key, List<Write> ofKey) {
     var check = new RegisterCheck(ofKey, swaps, skewNanos, verdict);
     check.check(readsOf(key));
-    readsOfCopies.forEach(
-        (read, swapped) -> {
-          if (read.key().equals(key)) {
-            check.checkCopy(read, swapped);
-          }
-        });
+    readsOfCopies.forEach((read, swapped) -> {
+      if (read.key().equals(key)) {
+        check.checkCopy(read, swapped);
+      }
+    });
   }
 
   private void checkCounter(String key, Counter counter) {
     readsOf(key).forEach(read -> counter.check(read, swaps, verdict));
-    readsOfCopies.forEach(
-        (read, swapped) -> {
-          if (read.key().equals(key)) {
-            counter.check(read.asOf(swapped), swaps, verdict);
-          }
-        });
+    readsOfCopies.forEach((read, swapped) -> {
+      if (read.key().equals(key)) {
+        counter.check(read.asOf(swapped), swaps, verdict);
+      }
+    });
   }
 
   private List<Read> readsOf(String key) {
@@ -130,10 +128,9 @@ public final class Ledger {
     verdict.require(
         !write.isRefused || !applications.containsKey(write),
         () -> write + " was refused, but applied");
-    readOnlyPeriods.forEach(
-        (from, until) ->
-            verdict.require(
-                write.began <= from || write.acknowledged >= until,
-                () -> write + " was acknowledged while the keyspace was read-only"));
+    readOnlyPeriods.forEach((from, until) ->
+        verdict.require(
+            write.began <= from || write.acknowledged >= until,
+            () -> write + " was acknowledged while the keyspace was read-only"));
   }
 }

@@ -60,11 +60,10 @@ final class RegisterCheck {
 
   private void checkValue(Read read) {
     putOf(read)
-        .ifPresent(
-            put -> {
-              put.observed = Math.min(put.observed, read.ended());
-              checkExpiry(read, put);
-            });
+        .ifPresent(put -> {
+          put.observed = Math.min(put.observed, read.ended());
+          checkExpiry(read, put);
+        });
   }
 
   private void checkExpiry(Read read, Write put) {
@@ -73,13 +72,12 @@ final class RegisterCheck {
         first.equals(read.expires()) && first.isPresent() == put.ttlNanos > 0,
         () -> "the expiry changed from %s to %s in %s".formatted(first, read.expires(), read));
     read.expires()
-        .ifPresent(
-            expires -> {
-              verdict.require(
-                  expires >= earliestExpiry(put), () -> "the expiry is too early in " + read);
-              verdict.require(
-                  read.began() <= expires + skewNanos, () -> "the row had expired before " + read);
-            });
+        .ifPresent(expires -> {
+          verdict.require(
+              expires >= earliestExpiry(put), () -> "the expiry is too early in " + read);
+          verdict.require(
+              read.began() <= expires + skewNanos, () -> "the row had expired before " + read);
+        });
   }
 
   private long earliestExpiry(Write put) {
@@ -94,13 +92,12 @@ final class RegisterCheck {
         verdict.require(!left.isEmpty(), () -> "%s is missing in %s".formatted(write, read));
       }
     }
-    explained.forEach(
-        (earlier, seen) -> {
-          if (swaps.binds(earlier, read)
-              && left.removeIf(each -> seen.stream().allMatch(other -> precedes(each, other)))) {
-            verdict.require(!left.isEmpty(), () -> "%s, is older than %s".formatted(read, earlier));
-          }
-        });
+    explained.forEach((earlier, seen) -> {
+      if (swaps.binds(earlier, read)
+          && left.removeIf(each -> seen.stream().allMatch(other -> precedes(each, other)))) {
+        verdict.require(!left.isEmpty(), () -> "%s, is older than %s".formatted(read, earlier));
+      }
+    });
     return left;
   }
 
@@ -145,16 +142,14 @@ final class RegisterCheck {
             .filter(own -> own.session.equals(write.session) && own.acknowledged < write.began);
     Stream<Write> seen =
         explained.keySet().stream()
-            .filter(
-                read ->
-                    read.session().equals(write.session) && read.promise() == Read.Promise.SESSION)
+            .filter(read ->
+                read.session().equals(write.session) && read.promise() == Read.Promise.SESSION)
             .filter(read -> read.ended() < write.began && read.value() != null)
             .flatMap(read -> putOf(read).stream());
     Stream.concat(written, seen)
-        .forEach(
-            known ->
-                verdict.require(
-                    !precedes(write, known),
-                    () -> "%s loses to %s, which its session knew".formatted(write, known)));
+        .forEach(known ->
+            verdict.require(
+                !precedes(write, known),
+                () -> "%s loses to %s, which its session knew".formatted(write, known)));
   }
 }

@@ -163,10 +163,9 @@ public final class ClientChannels implements ChannelFactory {
       }
       frame
           .getItemsList()
-          .forEach(
-              item ->
-                  cluster.verdict.trace(
-                      () -> client + " to " + node + " " + StrongCluster.print(item)));
+          .forEach(item ->
+              cluster.verdict.trace(
+                  () -> client + " to " + node + " " + StrongCluster.print(item)));
       if (pipeline == null) {
         pipeline = to.openPipeline(response -> respond(withoutLostItems(response)));
       }
@@ -179,10 +178,9 @@ public final class ClientChannels implements ChannelFactory {
           .clearItems()
           .addAllItems(
               frame.getItemsList().stream()
-                  .filter(
-                      item ->
-                          !unanswered.contains(
-                              item.hasPuts() ? item.getPuts().getIds(0) : item.getId()))
+                  .filter(item ->
+                      !unanswered.contains(
+                          item.hasPuts() ? item.getPuts().getIds(0) : item.getId()))
                   .toList())
           .build();
     }
@@ -199,10 +197,9 @@ public final class ClientChannels implements ChannelFactory {
       if (response instanceof ResponseFrame frame) {
         frame
             .getItemsList()
-            .forEach(
-                item ->
-                    cluster.verdict.trace(
-                        () -> client + " from " + node + " " + StrongCluster.print(item)));
+            .forEach(item ->
+                cluster.verdict.trace(
+                    () -> client + " from " + node + " " + StrongCluster.print(item)));
       }
       listener.onMessage((R) response);
       if (pipeline == null) {

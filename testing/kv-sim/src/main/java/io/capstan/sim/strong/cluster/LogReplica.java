@@ -125,10 +125,9 @@ final class LogReplica implements GroupReplica {
   void abandonSubmissions() {
     var abandoned = List.copyOf(submissions.values());
     submissions.clear();
-    abandoned.forEach(
-        each ->
-            each.completeExceptionally(
-                CapstanException.of(Failure.OUTCOME_UNKNOWN, "the leader stepped down")));
+    abandoned.forEach(each ->
+        each.completeExceptionally(
+            CapstanException.of(Failure.OUTCOME_UNKNOWN, "the leader stepped down")));
   }
 
   void close() {

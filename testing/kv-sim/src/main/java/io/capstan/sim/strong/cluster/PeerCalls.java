@@ -72,14 +72,13 @@ final class PeerCalls implements StrongNode.Peers {
             peer ->
                 CompletableFuture.completedFuture(sent)
                     .thenComposeAsync(peer.node::answer, peer.runtime.replies()))
-        .thenApply(
-            answer -> {
-              if (answer.hasError()) {
-                ResponseStream.requireExpected(answer.getError(), cluster.verdict);
-                throw CapstanException.from(answer.getError());
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (answer.hasError()) {
+            ResponseStream.requireExpected(answer.getError(), cluster.verdict);
+            throw CapstanException.from(answer.getError());
+          }
+          return answer;
+        });
   }
 
   @Override
@@ -141,24 +140,22 @@ final class PeerCalls implements StrongNode.Peers {
   @Override
   public CompletionStage<MetadataResult> propose(MetadataCommand command) {
     return askMetadata(() -> cluster.metadata().apply(command))
-        .thenApply(
-            result -> {
-              server.learn(result.getMetadata());
-              if (result.hasError()) {
-                throw CapstanException.from(result.getError());
-              }
-              return result;
-            });
+        .thenApply(result -> {
+          server.learn(result.getMetadata());
+          if (result.hasError()) {
+            throw CapstanException.from(result.getError());
+          }
+          return result;
+        });
   }
 
   @Override
   public CompletionStage<ClusterState> latest() {
     return askMetadata(cluster.metadata()::state)
-        .thenApply(
-            state -> {
-              server.learn(state.metadata());
-              return state;
-            });
+        .thenApply(state -> {
+          server.learn(state.metadata());
+          return state;
+        });
   }
 
   @Override
@@ -180,10 +177,9 @@ final class PeerCalls implements StrongNode.Peers {
                 member.getId(),
                 Failure.UNAVAILABLE,
                 peer -> outcome(peer.conversions().answer(request))))
-        .exceptionally(
-            failure -> {
-              throw CapstanException.of(Failure.UNAVAILABLE, member.getId() + " does not respond");
-            })
+        .exceptionally(failure -> {
+          throw CapstanException.of(Failure.UNAVAILABLE, member.getId() + " does not respond");
+        })
         .thenCompose(outcome -> outcome);
   }
 
@@ -219,12 +215,11 @@ final class PeerCalls implements StrongNode.Peers {
         self,
         nodeId,
         () ->
-            peer.process.run(
-                () ->
-                    Futures.reportFailure(
-                        handler
-                            .apply(peer)
-                            .thenAccept(response -> respond(nodeId, result, response)))));
+            peer.process.run(() ->
+                Futures.reportFailure(
+                    handler
+                        .apply(peer)
+                        .thenAccept(response -> respond(nodeId, result, response)))));
     return result;
   }
 

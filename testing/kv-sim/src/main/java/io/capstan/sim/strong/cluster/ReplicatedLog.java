@@ -74,16 +74,15 @@ public final class ReplicatedLog {
   /** Elects another leader at once. The old one keeps serving, and is not notified for a while. */
   public void depose(Duration unaware) {
     currentLeader()
-        .ifPresent(
-            old -> {
-              old.isolatedUntilNanos = now() + unaware.toNanos();
-              old.timeoutNanos = old.isolatedUntilNanos;
-              for (Voter candidate : voters) {
-                if (!isDeposed(old)) {
-                  campaign(candidate);
-                }
-              }
-            });
+        .ifPresent(old -> {
+          old.isolatedUntilNanos = now() + unaware.toNanos();
+          old.timeoutNanos = old.isolatedUntilNanos;
+          for (Voter candidate : voters) {
+            if (!isDeposed(old)) {
+              campaign(candidate);
+            }
+          }
+        });
   }
 
   /** Withholds the log from a follower, which keeps serving reads. */
@@ -137,9 +136,8 @@ public final class ReplicatedLog {
       if (latestTerm++ > 0) {
         cluster.verdict.count(Count.LEADER_CHANGES);
       }
-      cluster.verdict.trace(
-          () ->
-              "shard %d elects %s in term %d".formatted(shard.getId(), candidate.node, latestTerm));
+      cluster.verdict.trace(() ->
+          "shard %d elects %s in term %d".formatted(shard.getId(), candidate.node, latestTerm));
       votes.forEach(voter -> voter.follow(latestTerm, null));
       candidate.lead();
     }
@@ -201,15 +199,14 @@ public final class ReplicatedLog {
       for (int i = 0; i < decoded.getCommandsCount(); i++) {
         Command command = decoded.getCommands(i);
         var outcome = applied.outcomes().get(i);
-        cluster.verdict.trace(
-            () ->
-                "shard %d entry %d at %d: %s-> %s"
-                    .formatted(
-                        shard.getId(),
-                        entry.index(),
-                        decoded.getTimeMillis(),
-                        StrongCluster.print(command),
-                        StrongCluster.print(outcome)));
+        cluster.verdict.trace(() ->
+            "shard %d entry %d at %d: %s-> %s"
+                .formatted(
+                    shard.getId(),
+                    entry.index(),
+                    decoded.getTimeMillis(),
+                    StrongCluster.print(command),
+                    StrongCluster.print(outcome)));
         if (command.getSequence() != 0 && outcome.getApplied() && cluster.isBuildingIndex()) {
           cluster.verdict.count(Count.COMMITS_IN_BUILDS);
         }
@@ -222,14 +219,12 @@ public final class ReplicatedLog {
   Optional<String> unfinished() {
     boolean isApplied =
         currentLeader()
-            .filter(
-                leader ->
-                    voters.stream()
-                        .allMatch(
-                            voter ->
-                                voter.replica != null
-                                    && voter.replica.running()
-                                    && voter.replica.applied().index() == leader.last.index()))
+            .filter(leader ->
+                voters.stream()
+                    .allMatch(voter ->
+                        voter.replica != null
+                            && voter.replica.running()
+                            && voter.replica.applied().index() == leader.last.index()))
             .isPresent();
     return isApplied
         ? Optional.empty()

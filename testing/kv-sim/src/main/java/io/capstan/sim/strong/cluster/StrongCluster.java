@@ -62,11 +62,9 @@ public final class StrongCluster {
     this.metadata = new MetadataLog(this, initial);
     initial
         .nodes()
-        .forEach(
-            node ->
-                hosts.put(
-                    node.getId(),
-                    new Host(node.getId(), this, initial.metadata(), random.split())));
+        .forEach(node ->
+            hosts.put(
+                node.getId(), new Host(node.getId(), this, initial.metadata(), random.split())));
     createLogs(initial);
   }
 
@@ -133,10 +131,9 @@ public final class StrongCluster {
 
   private <T> Stream<T> atLeaders(BiFunction<Server, Integer, Collection<T>> state) {
     return logs().stream()
-        .flatMap(
-            log ->
-                Stream.ofNullable(log.leader().server())
-                    .flatMap(server -> state.apply(server, log.shard.getId()).stream()));
+        .flatMap(log ->
+            Stream.ofNullable(log.leader().server())
+                .flatMap(server -> state.apply(server, log.shard.getId()).stream()));
   }
 
   /** Returns the work that is left, or empty if the cluster is at rest. */

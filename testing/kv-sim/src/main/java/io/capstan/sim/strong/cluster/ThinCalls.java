@@ -22,25 +22,20 @@ public record ThinCalls(String client, SimulatedProcess process, StrongCluster c
   /** Calls a node's gateway, which HTTP requests also use. */
   public CompletionStage<OperationResponse> call(
       Host host, OperationHeader header, Operation operation) {
-    cluster.verdict.trace(
-        () ->
-            "%s to %s %s %s"
-                .formatted(
-                    client,
-                    host.id(),
-                    StrongCluster.print(header),
-                    StrongCluster.print(operation)));
+    cluster.verdict.trace(() ->
+        "%s to %s %s %s"
+            .formatted(
+                client, host.id(), StrongCluster.print(header), StrongCluster.print(operation)));
     return ask(host, server -> server.node.execute(header, operation, TIMEOUT))
-        .thenApply(
-            response -> {
-              Outcome outcome = response.outcome();
-              cluster.verdict.trace(
-                  () -> "%s from %s %s".formatted(client, host.id(), StrongCluster.print(outcome)));
-              if (outcome.hasError()) {
-                throw CapstanException.from(outcome.getError());
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          Outcome outcome = response.outcome();
+          cluster.verdict.trace(
+              () -> "%s from %s %s".formatted(client, host.id(), StrongCluster.print(outcome)));
+          if (outcome.hasError()) {
+            throw CapstanException.from(outcome.getError());
+          }
+          return response;
+        });
   }
 
   /** Changes whether a keyspace is read-only. */
@@ -51,13 +46,12 @@ public record ThinCalls(String client, SimulatedProcess process, StrongCluster c
             server
                 .peers
                 .propose(command)
-                .thenCompose(
-                    altered ->
-                        server
-                            .conversions()
-                            .enforceFence(
-                                new ClusterState(altered.getMetadata()), altered.getKeyspace())
-                            .thenApply(fenced -> altered)));
+                .thenCompose(altered ->
+                    server
+                        .conversions()
+                        .enforceFence(
+                            new ClusterState(altered.getMetadata()), altered.getKeyspace())
+                        .thenApply(fenced -> altered)));
   }
 
   private <T> CompletionStage<T> ask(Host host, Function<Server, CompletionStage<T>> handler) {
@@ -71,12 +65,9 @@ public record ThinCalls(String client, SimulatedProcess process, StrongCluster c
         () ->
             Futures.reportFailure(
                 PeerCalls.outcome(handler.apply(server))
-                    .thenAccept(
-                        outcome ->
-                            cluster.network.sendOnce(
-                                host.id(),
-                                client,
-                                () -> process.run(() -> result.complete(outcome)))));
+                    .thenAccept(outcome ->
+                        cluster.network.sendOnce(
+                            host.id(), client, () -> process.run(() -> result.complete(outcome)))));
     cluster.network.sendOnce(client, host.id(), () -> server.process.run(execute));
     process.after(
         TIMEOUT,

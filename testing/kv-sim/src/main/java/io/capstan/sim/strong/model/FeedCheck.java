@@ -200,16 +200,14 @@ public final class FeedCheck {
         .mapToLong(change -> Math.max(from, change.getEvent().getTimeMillis()))
         .filter(millis -> millis < until)
         .distinct()
-        .forEach(
-            millis -> {
-              long total = accounts.stream().mapToLong(row -> row.numberAt(millis)).sum();
-              verdict.count(Count.BANK_TOTALS);
-              verdict.require(
-                  total == 0,
-                  () ->
-                      "the feeds up to time %d change the bank's total by %d"
-                          .formatted(millis, total));
-            });
+        .forEach(millis -> {
+          long total = accounts.stream().mapToLong(row -> row.numberAt(millis)).sum();
+          verdict.count(Count.BANK_TOTALS);
+          verdict.require(
+              total == 0,
+              () ->
+                  "the feeds up to time %d change the bank's total by %d".formatted(millis, total));
+        });
   }
 
   void violated(Key key, String claim, Change change) {

@@ -58,11 +58,10 @@ public final class History {
     Execution execution = at(position(), call);
     execution
         .run(actions)
-        .ifPresent(
-            wrong ->
-                verdict.violated(
-                    "committed although %s did not hold: %s; %s"
-                        .formatted(wrong, call, describe(List.of(wrong), position(), position()))));
+        .ifPresent(wrong ->
+            verdict.violated(
+                "committed although %s did not hold: %s; %s"
+                    .formatted(wrong, call, describe(List.of(wrong), position(), position()))));
     execution.live.forEach(cell -> expiries.wasLive(cell, now, call));
     execution.expired.forEach(cell -> expiries.hadExpired(cell, now, call));
     Map<Key, Cell> before = states.get(position()).rows();

@@ -32,10 +32,9 @@ public enum Index {
   /** Returns the row key of each entry that the given rows have, in the order of the index. */
   public List<String> keysOfEntries(Map<String, String> rows) {
     return rows.entrySet().stream()
-        .flatMap(
-            row ->
-                Documents.tuples(row.getValue(), fields).stream()
-                    .map(tuple -> new Query.Place(tuple, row.getKey())))
+        .flatMap(row ->
+            Documents.tuples(row.getValue(), fields).stream()
+                .map(tuple -> new Query.Place(tuple, row.getKey())))
         .sorted(Query.all(this).order())
         .map(Query.Place::key)
         .toList();

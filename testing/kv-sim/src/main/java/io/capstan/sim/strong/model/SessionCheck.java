@@ -58,10 +58,9 @@ public final class SessionCheck {
       seen |=
           read.value() != null
               && write.actions().stream()
-                  .anyMatch(
-                      action ->
-                          action instanceof Action.Write own
-                              && Objects.equals(own.value(), read.value()));
+                  .anyMatch(action ->
+                      action instanceof Action.Write own
+                          && Objects.equals(own.value(), read.value()));
     }
   }
 }
