@@ -58,7 +58,7 @@ public interface KeyspaceWatch {
     List<Group> consumeGroups();
   }
 
-  /** Returns the readers that no earlier call has returned. Consuming a page can add one. */
+  /** Returns the readers that no earlier call has returned. Any page can add one on arrival. */
   List<Reader> newReaders();
 
   /** Returns the position after the consumed pages. */

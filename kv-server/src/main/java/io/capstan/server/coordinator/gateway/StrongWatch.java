@@ -63,20 +63,19 @@ final class StrongWatch implements KeyspaceWatch {
   private CompletionStage<StrongWatch> openReader(ReadChanges planned, WatchRequest.Start start) {
     return source
         .send(WatchStarts.probe(planned))
-        .thenCompose(
-            probe -> {
-              ReadChanges first = WatchStarts.resolve(planned, probe, start);
-              CompletionStage<StrongWatch> others =
-                  uncovered(planned, probe)
-                      .map(rest -> openReader(rest, start))
-                      .orElse(completedFuture(this));
-              if (planned.getFeed().getNow() && start == WatchRequest.Start.START_OLDEST) {
-                // With the feed's id, a second probe finds the position of the oldest change.
-                return others.thenCompose(opened -> openReader(first, start));
-              }
-              add(first);
-              return others;
-            });
+        .thenCompose(probe -> {
+          ReadChanges first = WatchStarts.resolve(planned, probe, start);
+          CompletionStage<StrongWatch> others =
+              uncovered(planned, probe)
+                  .map(rest -> openReader(rest, start))
+                  .orElse(completedFuture(this));
+          if (planned.getFeed().getNow() && start == WatchRequest.Start.START_OLDEST) {
+            // With the feed's id, a second probe finds the position of the oldest change.
+            return others.thenCompose(opened -> openReader(first, start));
+          }
+          add(first);
+          return others;
+        });
   }
 
   private synchronized void add(ReadChanges first) {
@@ -153,20 +152,18 @@ final class StrongWatch implements KeyspaceWatch {
       if (closed) {
         read.cancel(false);
       }
-      return read.thenApply(
-          page -> {
-            if (uncovered(request, page).isEmpty()) {
-              // The skipped positions may be discarded by the time that the page is read again.
-              request = before(page);
-            }
-            return new ShardPage(this, page);
-          });
+      return read.thenApply(page -> {
+        // The page may be dropped for lack of memory. By the time that it is read again, the
+        // old position may be gone, both for the slices that it omits and for its own.
+        uncovered(request, page).ifPresent(StrongWatch.this::add);
+        request = before(page);
+        return new ShardPage(this, page);
+      });
     }
 
     /** Advances the watch past a page. */
     void consume(ChangesResult page) {
       synchronized (StrongWatch.this) {
-        uncovered(request, page).ifPresent(StrongWatch.this::add);
         request = after(page);
         reached = positionAt(request);
       }

@@ -152,6 +152,9 @@ final class WatchCalls {
     }
 
     private void read() {
+      if (watch != null) {
+        addReaders(watch);
+      }
       while (!unread.isEmpty()) {
         Reader reader = unread.remove();
         then(reader.read(SMALL_PAGE_BYTES), page -> smallPageArrived(reader, page));
@@ -175,14 +178,13 @@ final class WatchCalls {
 
     /** Waits without the page, whose memory nothing would count. */
     private void readAgainWithRoom(Reader reader, long bytes) {
-      afterPause(
-          () -> {
-            if (memory.canQueueWithHeadroom(bytes)) {
-              unread.add(reader);
-            } else {
-              readAgainWithRoom(reader, bytes);
-            }
-          });
+      afterPause(() -> {
+        if (memory.canQueueWithHeadroom(bytes)) {
+          unread.add(reader);
+        } else {
+          readAgainWithRoom(reader, bytes);
+        }
+      });
     }
 
     private void afterPause(Runnable step) {
@@ -215,7 +217,6 @@ final class WatchCalls {
       KeyspaceWatch open = requireNonNull(watch);
       List<Change> changes = page.consume();
       unread.add(reader);
-      addReaders(open);
       if (!changes.isEmpty()
           || scanning != WatchPositions.isScanning(open.position())
           || ticker.nanos() - sentNanos >= HEARTBEAT.toNanos()) {

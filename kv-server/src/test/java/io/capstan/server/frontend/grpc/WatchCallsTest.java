@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.gateway.Gateways;
@@ -23,7 +25,6 @@ import io.capstan.v1.ChangesResult;
 import io.capstan.v1.FeedBookmark;
 import io.capstan.v1.FeedEvent;
 import io.capstan.v1.FeedRead;
-import io.capstan.v1.KeyRange;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.RowRevision;
@@ -38,10 +39,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A watch of one key in a change feed, on a node whose pool for responses is nearly full. */
+/** A watch of a change feed, on a node whose pool for responses is nearly full. */
 class WatchCallsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final int SPLIT_AT = Token.SLICES / 4;
 
   private final GrpcMemory memory = new GrpcMemory(0, 0, Ticker.system());
   private final StreamMemory others = memory.openStream();
@@ -57,13 +61,11 @@ class WatchCallsTest {
         .forEach(keyspace -> keyspace.getFeedBuilder().setRetentionMillis(1000));
     ClusterState state = new ClusterState(metadata.build());
     var gateway = Gateways.isolated(() -> state, feed, Runnable::run, Ticker.system());
-    var keys = KeyRange.newBuilder().setStart(KEY).setEnd(ByteString.copyFromUtf8("k\0"));
-    var request = WatchRequest.newBuilder().setKeyspace("strong").setKeys(keys).build();
-    own.asCurrent(
-        () -> {
-          new WatchCalls(gateway, Runnable::run, Ticker.system()).serve(request, client);
-          return true;
-        });
+    var request = WatchRequest.newBuilder().setKeyspace("strong").build();
+    own.asCurrent(() -> {
+      new WatchCalls(gateway, Runnable::run, Ticker.system()).serve(request, client);
+      return true;
+    });
     Await.until("the watch polls", () -> feed.polls > 0 || !client.received.isEmpty());
     others.setBacklog(10 << 20);
   }
@@ -96,16 +98,31 @@ class WatchCallsTest {
     assertReceives(60);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {3 << 10, 30 << 10}) // A small page is dropped, and a large one withheld.
+  void aWaitingPageDoesNotHoldUpTheSlicesThatASplitHasMoved(int bytes) {
+    feed.split = true;
+    feed.append(60, bytes);
+    Await.until("the watch has read the moved slices", () -> feed.movedSlicesAt == 61);
+    assertEquals(List.of(), client.received);
+
+    feed.oldest = 50;
+    others.setBacklog(0);
+    assertReceives(60);
+  }
+
   private void assertReceives(long position) {
     Await.until("the client receives something", () -> !client.received.isEmpty());
     assertEquals(List.of("change " + position), client.received);
   }
 
-  /** A shard whose feed is at position 10, and later gets one change of the key. */
+  /** Two shards whose feeds are at position 10. The first later gets one change, and may split. */
   private static final class Feed implements LocalOperations {
     private final CompletableFuture<Change> appended = new CompletableFuture<>();
     private volatile long oldest;
     private volatile int polls;
+    private volatile boolean split;
+    private volatile long movedSlicesAt;
 
     void append(long position, int bytes) {
       appended.complete(
@@ -131,16 +148,24 @@ class WatchCallsTest {
         var trimmed = CapstanException.of(Failure.REVISION_COMPACTED, "trimmed");
         return completedFuture(response(Outcome.newBuilder().setError(trimmed.error())));
       }
+      int firstSlice = from.getCursors(0).getFirstSlice();
+      if (firstSlice > SPLIT_AT) {
+        return new CompletableFuture<>();
+      } else if (firstSlice == SPLIT_AT) {
+        movedSlicesAt = position;
+        return position > 60
+            ? new CompletableFuture<>()
+            : completedFuture(page(from, 61, List.of()));
+      }
       polls++;
-      return appended.thenCompose(
-          change -> {
-            Change.Builder found = change.toBuilder();
-            long at =
-                found.getEventBuilder().setSlice(from.getCursors(0).getFirstSlice()).getPosition();
-            return at < position
-                ? new CompletableFuture<>()
-                : completedFuture(page(from, at + 1, List.of(found.build())));
-          });
+      return appended.thenCompose(change -> {
+        long at = change.getEvent().getPosition();
+        FeedBookmark kept =
+            split ? FeedBookmarks.within(from, SliceRanges.between(0, SPLIT_AT)) : from;
+        return at < position
+            ? new CompletableFuture<>()
+            : completedFuture(page(kept, at + 1, List.of(change)));
+      });
     }
 
     private static OperationResponse page(FeedBookmark from, long next, List<Change> changes) {

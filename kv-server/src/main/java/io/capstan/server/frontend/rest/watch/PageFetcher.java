@@ -56,6 +56,11 @@ final class PageFetcher {
     this.arrivals = arrivals;
   }
 
+  /** Fetches the first page of each reader that the watch has gained. */
+  void startNewReaders() {
+    events.watch().newReaders().forEach(this::fetch);
+  }
+
   /** Fetches one page. A failure arrives as a page that throws when it is consumed. */
   void fetch(Reader reader) {
     fetch(reader, 0);
@@ -98,6 +103,7 @@ final class PageFetcher {
   }
 
   private void arrived(Reader reader, Page page, long reserved) {
+    startNewReaders();
     long needed = events.size(page);
     if (!page.isWithheld() && memory.tryAdd(Math.max(0, needed - reserved), headroom)) {
       memory.subtract(Math.max(0, reserved - needed));

@@ -64,7 +64,7 @@ final class WatchStream implements BodyStream {
     if (!started) {
       started = true;
       lastEventNanos = call.backend.ticker().nanos();
-      watch.newReaders().forEach(pages::fetch);
+      pages.startNewReaders();
       return completedFuture(Optional.of(Events.ready(watch.position())));
     }
     return arrivalOrHeartbeat()
@@ -111,7 +111,6 @@ final class WatchStream implements BodyStream {
       sendingBytes = arrival.reservedBytes();
       events = arrival.consume().get();
       pages.fetch(arrival.reader());
-      watch.newReaders().forEach(pages::fetch);
     }
     if (events.isEmpty() && nanosUntilHeartbeat() > 0) {
       return events;
