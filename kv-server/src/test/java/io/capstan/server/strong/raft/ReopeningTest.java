@@ -120,6 +120,37 @@ class ReopeningTest {
         });
   }
 
+  /** In Ratis 3.3.1, the applier then spins forever, and the close never returns. */
+  @Test
+  void aClosingReplicaEndsAlthoughItCannotWriteItsVoters() throws Exception {
+    RaftCluster.Node node = cluster.awaitFollower();
+    RaftGroup group = node.group();
+    Await.until("it has the entry", () -> node.disk.entries().size() == 1);
+    node.disk.hold();
+    cluster.submit("second");
+    RaftGroup leader = cluster.awaitLeader().group();
+    long before = leader.status().committed();
+    stepDown(leader); // Each term begins with an entry that repeats the voters.
+    Await.until("a later term has begun", () -> group.status().committed() > before);
+    Path log = new RaftDirectory(node.storage, RaftCluster.FINGERPRINT).log(RaftCluster.LINEAGE);
+    Path content = Files.createDirectories(log.resolve("raft-meta.conf.tmp/undeletable"));
+
+    try {
+      Thread closing = group.close();
+      Await.until("it waits for its applier", () -> isIn(closing, "stopAndJoin"));
+      node.disk.release();
+      Await.until("it has closed", () -> !closing.isAlive());
+    } finally {
+      node.disk.release();
+      Files.delete(content);
+      Files.delete(content.getParent());
+    }
+  }
+
+  private static boolean isIn(Thread thread, String method) {
+    return Stream.of(thread.getStackTrace()).anyMatch(at -> at.getMethodName().equals(method));
+  }
+
   @Test
   void votersThatAFullDiskEmptiedAreKnownAfterARestart() throws IOException {
     RaftCluster.Node node = cluster.awaitFollower();
