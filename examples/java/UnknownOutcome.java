@@ -32,7 +32,7 @@ public class UnknownOutcome {
   private final Relay relay;
   private boolean outagePlanned;
 
-  UnknownOutcome(Capstan client, Relay relay) {
+  private UnknownOutcome(Capstan client, Relay relay) {
     this.client = client;
     this.relay = relay;
     this.accounts = client.keyspace("strong", Codec.utf8(), Codec.number());

@@ -33,38 +33,6 @@ class HttpPageTest {
   /** A parameter of this many routes is described once, instead of with each route. */
   private static final int COMMON_FROM_ROUTES = 5;
 
-  private static final String PAGE =
-      """
-      # HTTP reference
-
-      This page lists every route, parameter, header, field and status of the HTTP API. For examples, start with
-      [The HTTP API](../clients/http.md). `GET /v1/openapi.json` returns the same information as an OpenAPI document.
-
-      %s
-
-      ## Routes
-
-      In this list, `…` stands for `/v1/keyspaces/{keyspace}`.
-
-      %s
-      %s## Common parameters
-
-      Each route lists which of these parameters it takes.
-
-      %s
-      ## Response headers
-
-      %s
-      ## Error statuses
-
-      The field `error.code` of the body names the exact [error](errors.md).
-
-      %s
-      ## JSON types
-
-      %s\
-      """;
-
   private record Route(String request, JsonNode operation) {
     String summary() {
       return operation.path("summary").asText();
@@ -97,15 +65,45 @@ class HttpPageTest {
   void thePageMatchesTheOpenApiDocument() {
     GeneratedPage.check(
         "http.md",
-        PAGE.formatted(
-            description(document.path("info")),
-            routes.stream().map(Route::listed).collect(joining()),
-            routes.stream().map(this::section).collect(joining()),
-            parameters(
-                routes.stream().flatMap(Route::parameters).distinct().filter(this::isCommon)),
-            each(document.at("/components/headers"), HttpPageTest::header),
-            errorStatuses(),
-            each(document.at("/components/schemas"), JsonTypes::section)));
+        """
+        # HTTP reference
+
+        This page lists every route, parameter, header, field and status of the HTTP API. For examples, start with
+        [The HTTP API](../clients/http.md). `GET /v1/openapi.json` returns the same information as an OpenAPI document.
+
+        %s
+
+        ## Routes
+
+        In this list, `…` stands for `/v1/keyspaces/{keyspace}`.
+
+        %s
+        %s## Common parameters
+
+        Each route lists which of these parameters it takes.
+
+        %s
+        ## Response headers
+
+        %s
+        ## Error statuses
+
+        The field `error.code` of the body names the exact [error](errors.md).
+
+        %s
+        ## JSON types
+
+        %s\
+        """
+            .formatted(
+                description(document.path("info")),
+                routes.stream().map(Route::listed).collect(joining()),
+                routes.stream().map(this::section).collect(joining()),
+                parameters(
+                    routes.stream().flatMap(Route::parameters).distinct().filter(this::isCommon)),
+                each(document.at("/components/headers"), HttpPageTest::header),
+                errorStatuses(),
+                each(document.at("/components/schemas"), JsonTypes::section)));
   }
 
   private String section(Route route) {

@@ -36,27 +36,6 @@ class KvPageTest {
   private static final Pattern LISTED =
       Pattern.compile("(?m)^(?<group>\\S.*):$|^  (?<name>[a-z-]+)(, [a-z-]+)* +(?<summary>.*)");
 
-  private static final String INDEX =
-      """
-      # kv commands
-
-      `kv` starts local clusters, reads and writes rows, and administers a cluster. This page lists every command, and links to
-      its usage, options and examples. `kv help COMMAND`, or the option `-h` or `--help`, prints the same text in a terminal. For an
-      introduction, read [The kv command](../cli/kv.md).
-
-      %s%s
-      ## Connection options
-
-      Commands that send requests to a cluster take these options.
-
-      %s
-      ## Exit codes
-
-      These codes apply unless a command's page lists its own. [Errors](errors.md) gives the exit code of each error.
-
-      %s\
-      """;
-
   private final CommandLine kv = Kv.commandLine(silentTerminal(), "", Kv.builtIns());
   private final CommandPage markdown = new CommandPage(kv);
   private final Map<String, String> pages = new HashMap<>();
@@ -82,11 +61,30 @@ class KvPageTest {
 
     GeneratedPage.check(
         "kv.md",
-        INDEX.formatted(
-            verbatim(help.footer()).stripTrailing() + "\n",
-            commands,
-            markdown.connectionOptions(),
-            markdown.exitCodes(kv.getCommandSpec())));
+        """
+        # kv commands
+
+        `kv` starts local clusters, reads and writes rows, and administers a cluster. This page lists every command, and links to
+        its usage, options and examples. `kv help COMMAND`, or the option `-h` or `--help`, prints the same text in a terminal. For an
+        introduction, read [The kv command](../cli/kv.md).
+
+        %s%s
+        ## Connection options
+
+        Commands that send requests to a cluster take these options.
+
+        %s
+        ## Exit codes
+
+        These codes apply unless a command's page lists its own. [Errors](errors.md) gives the exit code of each error.
+
+        %s\
+        """
+            .formatted(
+                verbatim(help.footer()).stripTrailing() + "\n",
+                commands,
+                markdown.connectionOptions(),
+                markdown.exitCodes(kv.getCommandSpec())));
     GeneratedPage.checkDirectory("kv", pages);
   }
 

@@ -272,6 +272,10 @@ final class AdminTest {
 
   @Test
   void createKeyspaceWaitsUntilTheViewHasTheKeyspace() throws Exception {
+    assertCreationWaitsForTheView();
+  }
+
+  private void assertCreationWaitsForTheView() throws Exception {
     cluster.isDescribedLate(3);
 
     Keyspace made =
@@ -294,7 +298,7 @@ final class AdminTest {
             .setHashTags(true);
     done(client.admin().createKeyspace(tagged.build()));
 
-    createKeyspaceWaitsUntilTheViewHasTheKeyspace();
+    assertCreationWaitsForTheView();
   }
 
   private void restart() throws Exception {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -87,7 +88,7 @@ public final class FieldExtractor {
       }
       texts.add(value.substring(start, JsonTokens.validValueEnd(json, start)).toStringUtf8());
     }
-    return texts;
+    return Collections.unmodifiableList(texts);
   }
 
   private Extraction oneEntry(byte[] json, FieldScanner fields, int budget) {

@@ -150,8 +150,8 @@ public final class Rebalance {
   private int mostExpendable(int shard) {
     return Collections.max(
         occupied(shard),
-        Comparator.comparing((Integer slot) -> zones(shard, slot).size())
-            .thenComparing(slot -> holder(shard, slot).fullness(0))
+        Comparator.comparingInt((Integer slot) -> zones(shard, slot).size())
+            .thenComparingDouble(slot -> holder(shard, slot).fullness(0))
             .thenComparing(slot -> slot));
   }
 
@@ -175,8 +175,8 @@ public final class Rebalance {
           candidates(shard)
               .min(
                   Comparator.<Holder, Boolean>comparing(to -> zones.contains(to.member.zone()))
-                      .thenComparing(to -> to.fullness(1))
-                      .thenComparing(to -> rank(to, at)))
+                      .thenComparingDouble(to -> to.fullness(1))
+                      .thenComparingLong(to -> rank(to, at)))
               .ifPresent(to -> put(at, slot, to));
         }
       }
@@ -193,7 +193,7 @@ public final class Rebalance {
                 .filter(each -> !zones.contains(each.member.zone()))
                 .min(
                     Comparator.<Holder>comparingDouble(each -> each.fullness(1))
-                        .thenComparing(each -> rank(each, at)))
+                        .thenComparingLong(each -> rank(each, at)))
                 .orElseThrow();
         put(shard, fullestOfSharedZone(shard), to);
       }
@@ -227,7 +227,7 @@ public final class Rebalance {
   private boolean takeFromFullest(Holder to) {
     return holders.values().stream()
         .filter(from -> from.fullness(0) > to.fullness(1))
-        .sorted(Comparator.comparing(from -> -from.fullness(0)))
+        .sorted(Comparator.comparingDouble(from -> -from.fullness(0)))
         .anyMatch(from -> move(from, to));
   }
 
@@ -245,7 +245,7 @@ public final class Rebalance {
     return holders.values().stream()
         .filter(to -> to.fullness(1) < from.fullness(0))
         .filter(to -> to.shards.size() < bound(to))
-        .sorted(Comparator.comparing(to -> to.fullness(1)))
+        .sorted(Comparator.comparingDouble(to -> to.fullness(1)))
         .anyMatch(to -> move(from, to));
   }
 
@@ -259,7 +259,7 @@ public final class Rebalance {
               && (!others.contains(zone) || others.contains(from.member.zone()));
         };
     Optional<Integer> shard =
-        from.shards.stream().filter(fits).min(Comparator.comparing(each -> rank(to, each)));
+        from.shards.stream().filter(fits).min(Comparator.comparingLong(each -> rank(to, each)));
     shard.ifPresent(each -> put(each, slot(each, from), to));
     return shard.isPresent();
   }

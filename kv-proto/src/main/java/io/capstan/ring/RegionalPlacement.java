@@ -66,7 +66,7 @@ public final class RegionalPlacement {
         divide(
             members,
             replicas,
-            Comparator.comparing(
+            Comparator.comparingLong(
                 region -> Token.of((region + "#" + shard).getBytes(StandardCharsets.UTF_8))));
   }
 

@@ -120,7 +120,7 @@ public record Resharding(List<Integer> owners, List<Migration> migrations) {
       Integer owner = matches.get(owners.size());
       if (owner == null) {
         owner = reuse(layout, empty, range).orElse(unused);
-        unused += empty.remove(owner) ? 0 : 1;
+        unused += empty.remove(/* element */ owner) ? 0 : 1;
       }
       owners.add(owner);
     }

@@ -9,6 +9,7 @@ import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -169,6 +170,6 @@ public final class ShardLayout {
         first = next;
       }
     }
-    return parts;
+    return Collections.unmodifiableList(parts);
   }
 }

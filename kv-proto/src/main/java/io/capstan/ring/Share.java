@@ -18,7 +18,7 @@ record Share(long dividend, long divisor) {
 
   static Map<Member, Share> of(Collection<Member> members, int shards, int replication) {
     List<Member> heaviestFirst = new ArrayList<>(members);
-    heaviestFirst.sort(Comparator.comparing(Member::weight).reversed());
+    heaviestFirst.sort(Comparator.comparingInt(Member::weight).reversed());
     long replicas = (long) shards * Math.min(replication, members.size());
     long weights = members.stream().mapToLong(Member::weight).sum();
     Map<Member, Share> shares = new HashMap<>();

@@ -2,6 +2,7 @@ package io.capstan.session;
 
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -59,7 +60,7 @@ record EvictionScope(Map<Integer, HybridTime> times) {
         groups.put(
             (LINEAGE_TAG << Integer.SIZE) | Integer.toUnsignedLong(keyspace),
             INDEX_TAG + time.value()));
-    return groups;
+    return Collections.unmodifiableMap(groups);
   }
 
   /** Returns true if this scope can be encoded beside the groups, with one slot to spare. */

@@ -1,6 +1,7 @@
 package io.capstan.session;
 
 import io.capstan.version.Stamp;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +42,7 @@ record Marks(BoundedFloors<KeyId, Stamp> floors) {
     for (Map.Entry<KeyId, Stamp> mark : in(keyspaceIncarnation).floors.listed()) {
       stamps.put(new SettledScope(mark.getKey().keyHash()), mark.getValue());
     }
-    return stamps;
+    return Collections.unmodifiableMap(stamps);
   }
 
   /** Returns the latest listed or evicted mark. */

@@ -90,9 +90,12 @@ final class ConnectionProbe extends IdleStateHandler {
   }
 
   private void drop(ChannelHandlerContext socket) {
-    String reason = "the connection was silent for %d s, although the node accepts new connections";
     socket.fireExceptionCaught(
-        Status.UNAVAILABLE.withDescription(reason.formatted(silentSeconds)).asException());
+        Status.UNAVAILABLE
+            .withDescription(
+                "the connection was silent for %d s, although the node accepts new connections"
+                    .formatted(silentSeconds))
+            .asException());
     var unused = socket.close(); // gRPC's graceful close would wait for the peer
   }
 

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 /** Keeps the restrictions in the manual's upgrade notes equal to {@link Feature}. */
 @Tag(GeneratedPage.TAG)
 class UpgradesPageTest {
-  private static final String PAGE = "../docs/operations/upgrade-from-release-%d.md";
   private static final String BEGIN = "<!-- Generated from io.capstan.protocol.Feature. -->\n\n";
   private static final String END = "\n<!-- End of the generated list. -->";
 
@@ -34,7 +33,7 @@ class UpgradesPageTest {
   }
 
   private static void checkPage(int release) throws IOException {
-    Path path = Path.of(PAGE.formatted(release));
+    Path path = Path.of("../docs/operations/upgrade-from-release-%d.md".formatted(release));
     String page = Files.readString(path);
     String expected =
         page.substring(0, page.indexOf(BEGIN))

@@ -24,10 +24,10 @@ class PlacementTest {
   @Tag("slow")
   void thePropertiesHoldForManySeeds() {
     seeds = 20;
-    noNodeHoldsMoreThanTheBound();
-    eachShardIsInAsManyZonesAsItCan();
-    aNewNodeMovesLittleMoreThanItsShare();
-    theOrderOfTheMembersDoesNotMatter();
+    checkBound();
+    checkZones();
+    checkMoves();
+    checkMemberOrder();
   }
 
   @Test
@@ -52,6 +52,10 @@ class PlacementTest {
 
   @Test
   void noNodeHoldsMoreThanTheBound() {
+    checkBound();
+  }
+
+  private void checkBound() {
     for (long seed = 0; seed < seeds; seed++) {
       for (int shards : new int[] {3, 16, 64, 256}) {
         for (int nodes : new int[] {3, 4, 5, 7, 12, 30}) {
@@ -68,6 +72,10 @@ class PlacementTest {
 
   @Test
   void eachShardIsInAsManyZonesAsItCan() {
+    checkZones();
+  }
+
+  private void checkZones() {
     for (long seed = 0; seed < seeds; seed++) {
       for (int nodes : new int[] {2, 3, 4, 5, 8, 13}) {
         for (int zones : new int[] {1, 2, 3, 4}) {
@@ -90,6 +98,10 @@ class PlacementTest {
 
   @Test
   void aNewNodeMovesLittleMoreThanItsShare() {
+    checkMoves();
+  }
+
+  private void checkMoves() {
     for (long seed = 0; seed < seeds; seed++) {
       for (int nodes : new int[] {3, 4, 6, 12, 40}) {
         for (int zones : new int[] {1, 3, 100}) {
@@ -108,6 +120,10 @@ class PlacementTest {
 
   @Test
   void theOrderOfTheMembersDoesNotMatter() {
+    checkMemberOrder();
+  }
+
+  private void checkMemberOrder() {
     for (long seed = 0; seed < seeds; seed++) {
       List<Member> members = weighted(9, seed);
       List<PreferenceList> placement = Placement.compute(members, 64, 3, seed);

@@ -20,13 +20,17 @@ class SessionMergeTest {
   @Tag("slow")
   void thePropertiesHoldForManySeeds() {
     seeds = 200;
-    mergeIsCommutativeAssociativeAndIdempotent();
-    noFloorIsEverLost();
-    theOrderOfObservationsDoesNotMatter();
+    checkLaws();
+    checkFloors();
+    checkObservationOrder();
   }
 
   @Test
   void mergeIsCommutativeAssociativeAndIdempotent() {
+    checkLaws();
+  }
+
+  private void checkLaws() {
     for (long seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       SessionToken a = SessionTokens.random(random);
@@ -42,6 +46,10 @@ class SessionMergeTest {
 
   @Test
   void noFloorIsEverLost() {
+    checkFloors();
+  }
+
+  private void checkFloors() {
     for (long seed = 0; seed < seeds; seed++) {
       new Histories(seed).run();
     }
@@ -49,6 +57,10 @@ class SessionMergeTest {
 
   @Test
   void theOrderOfObservationsDoesNotMatter() {
+    checkObservationOrder();
+  }
+
+  private void checkObservationOrder() {
     for (long seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       SessionToken together = SessionToken.empty(SessionTokens.CLUSTER);

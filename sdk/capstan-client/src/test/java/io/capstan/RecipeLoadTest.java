@@ -112,7 +112,8 @@ class RecipeLoadTest {
     for (int step = 0; step < steps; step++) {
       var arrivals = rows(0).history().transaction().get("{" + name + "}");
       for (int i = random.nextInt(20); i >= 0; i--) {
-        String key = itemKey(name, numbers.remove(random.nextInt(Math.min(30, numbers.size()))));
+        String key =
+            itemKey(name, numbers.remove(/* index */ random.nextInt(Math.min(30, numbers.size()))));
         arrivals = arrivals.put(key, key);
         free.add(key);
       }

@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -187,7 +186,7 @@ class TransactTest {
     Conditional<String> result = batch.putIfAbsent("taken", "w").commit();
     assertFalse(result.applied());
     assertEquals(Optional.of(taken), result.version());
-    List<String> twice = Stream.concat(keys.stream(), keys.stream()).toList();
+    List<String> twice = Collections.nCopies(2, keys).stream().flatMap(List::stream).toList();
     assertEquals(
         Collections.nCopies(12, "old"), List.copyOf(rows.at(Level.STRONG).getAll(twice).values()));
   }

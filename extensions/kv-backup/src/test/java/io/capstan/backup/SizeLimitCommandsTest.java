@@ -93,8 +93,10 @@ class SizeLimitCommandsTest {
 
   /** Writes a file of 20 rows, and returns its path. */
   private String rows(String prefix) throws IOException {
-    String row = "{\"key\":\"%s%d\",\"value\":\"%s\"}";
-    var lines = IntStream.range(0, 20).mapToObj(i -> row.formatted(prefix, i, "v".repeat(200)));
+    var lines =
+        IntStream.range(0, 20)
+            .mapToObj(
+                i -> "{\"key\":\"%s%d\",\"value\":\"%s\"}".formatted(prefix, i, "v".repeat(200)));
     return Files.write(root.resolve(prefix + ".jsonl"), lines.toList()).toString();
   }
 

@@ -16,11 +16,6 @@ import java.nio.file.Path;
 public final class LoopDisk implements AutoCloseable {
   private static final long BYTES = 8L << 30;
 
-  /** Detaching a mounted loop device makes the kernel free it at the unmount. */
-  private static final String MOUNT =
-      "loop=$(losetup --find --show \"$1\") || exit; %s \"$loop\" \"$2\"; status=$?;"
-          + " losetup --detach \"$loop\"; exit $status";
-
   private static final String UNMOUNT =
       "for loop in $(losetup --noheadings --output NAME --associated \"$1\"); do"
           + " if findmnt --source \"$loop\" >/dev/null; then umount %s \"$loop\" || exit; fi; done";
@@ -95,7 +90,12 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   private void mount() throws IOException {
-    new Script(MOUNT.formatted(format.mount())).run(image, root);
+    // Detaching a mounted loop device makes the kernel free it at the unmount.
+    new Script(
+            ("loop=$(losetup --find --show \"$1\") || exit; %s \"$loop\" \"$2\"; status=$?;"
+                    + " losetup --detach \"$loop\"; exit $status")
+                .formatted(format.mount()))
+        .run(image, root);
   }
 
   private void requireOpen() throws IOException {

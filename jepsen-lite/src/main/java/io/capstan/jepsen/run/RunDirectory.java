@@ -27,7 +27,7 @@ public record RunDirectory(Path root) {
 
   /** Orders the names of runs from the same second by their numeric suffix. */
   private static final Comparator<String> BY_NUMBER =
-      Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder());
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
   /**
    * Creates a directory with a unique name.

@@ -176,7 +176,7 @@ class BackupIT {
         .matcher(latest)
         .results()
         .map(found -> backups.resolve("files").resolve(found.group(1)))
-        .max(Comparator.comparing(file -> file.toFile().length()))
+        .max(Comparator.comparingLong(file -> file.toFile().length()))
         .orElseThrow();
   }
 

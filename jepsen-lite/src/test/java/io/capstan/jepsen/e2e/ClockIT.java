@@ -154,7 +154,7 @@ class ClockIT {
         () ->
             cluster.nodes().stream()
                 .allMatch(node ->
-                    Math.abs(skewMillis(node) - (node == skewed ? of.toMillis() : 0)) < 1000));
+                    Math.abs(skewMillis(node) - (node.equals(skewed) ? of.toMillis() : 0)) < 1000));
   }
 
   private long skewMillis(ServerProcess node) {

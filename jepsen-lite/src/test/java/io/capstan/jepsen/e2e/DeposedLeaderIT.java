@@ -83,7 +83,7 @@ class DeposedLeaderIT {
     List<ListenableFuture<GetResponse>> eventualReads = new ArrayList<>();
     try (NodeCalls sleeper = NodeCalls.to(cluster, leader)) {
       // Opens the connection, and lets the leader cache any leadership state.
-      seen.ledBefore += strongRead(cluster, leader, old) == leader ? 1 : 0;
+      seen.ledBefore += leader.equals(strongRead(cluster, leader, old)) ? 1 : 0;
       send(sleeper, Level.LEVEL_EVENTUAL, new ArrayList<>());
       leader.pause();
       try {

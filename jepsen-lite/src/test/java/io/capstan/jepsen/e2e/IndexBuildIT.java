@@ -128,7 +128,10 @@ class IndexBuildIT {
     rows.query(IndexQuery.newBuilder().setIndex(INDEX).setLimit(1_000).build())
         .forEachRemaining(row -> found.add(text(row.key(), row.value())));
     List<Integer> order =
-        IntStream.range(0, ROWS).boxed().sorted(Comparator.comparing(row -> ranks[row])).toList();
+        IntStream.range(0, ROWS)
+            .boxed()
+            .sorted(Comparator.comparingInt(row -> ranks[row]))
+            .toList();
     assertEquals(ROWS, found.size());
     for (int i = 0; i < ROWS; i++) {
       assertEquals(text(key(order.get(i)), value(order.get(i))), found.get(i));

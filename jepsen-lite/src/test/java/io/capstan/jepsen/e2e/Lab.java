@@ -114,6 +114,7 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
   }
 
   /** Prints a measurement to the build's output. */
+  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are not a dependency.
   static void measured(String format, Object... arguments) {
     System.out.println("[measured] " + String.format(Locale.ROOT, format, arguments));
   }

@@ -113,12 +113,12 @@ class LeaderChangesIT {
         .filter(ServerProcess::isAlive)
         .forEach(n -> cluster.awaitReady(n.id()));
     for (ServerProcess leader = Lab.leader(cluster, 0);
-        leader != wanted;
+        !wanted.equals(leader);
         leader = Lab.leader(cluster, 0)) {
       // A leader hands over to a responsive follower, and always to the same one of two equals.
       List<ServerProcess> rivals =
           cluster.othersThan(leader.id()).stream()
-              .filter(node -> node != wanted && node.isAlive())
+              .filter(node -> !node.equals(wanted) && node.isAlive())
               .toList();
       rivals.forEach(ServerProcess::pause);
       Await.sleep(Duration.ofSeconds(2));

@@ -103,7 +103,7 @@ final class PackedDirectory {
     }
     return all.sorted(
             Comparator.comparing(Slice::alike)
-                .thenComparing(Slice::number)
+                .thenComparingInt(Slice::number)
                 .thenComparing(Slice::name))
         .toList();
   }

@@ -102,7 +102,7 @@ final class Partition {
     this.majority = majority;
     this.links = links;
     this.cutOff = cluster.node(alone.nodes().iterator().next());
-    this.led = Lab.leader(cluster, 0) == cutOff;
+    this.led = cutOff.equals(Lab.leader(cluster, 0));
   }
 
   /**

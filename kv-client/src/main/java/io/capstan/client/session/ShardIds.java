@@ -7,6 +7,7 @@ import io.capstan.limits.Limits;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.OpenSessionResult;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -179,7 +180,7 @@ final class ShardIds {
       grants.add(new Grant(waiting.next(), id));
       waiting.remove();
     }
-    return grants;
+    return Collections.unmodifiableList(grants);
   }
 
   @GuardedBy("this")

@@ -74,10 +74,12 @@ final class Routes {
   /** Reports the fallback, once per client. */
   void announce(String address, String reason, String seed) {
     if (!settings.seedsOnly() && announced.compareAndSet(false, true)) {
-      String notice =
-          "the advertised address %s cannot be reached from here (%s); requests go through the seed %s, which is slower";
       try {
-        settings.notices().accept(notice.formatted(address, reason, seed));
+        settings
+            .notices()
+            .accept(
+                "the advertised address %s cannot be reached from here (%s); requests go through the seed %s, which is slower"
+                    .formatted(address, reason, seed));
       } catch (RuntimeException listenerFailed) {
         report(Thread.currentThread(), listenerFailed);
       }

@@ -3,6 +3,7 @@ package io.capstan.server.core;
 import io.capstan.log.v1.Intent;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -36,7 +37,7 @@ final class ExpiringChecks {
         add(intent);
       }
     }
-    return promoted;
+    return Collections.unmodifiableList(promoted);
   }
 
   private static Intent promote(Intent intent, long nowMillis) {

@@ -14,6 +14,7 @@ import io.capstan.server.core.history.History;
 import io.capstan.v1.KeyRange;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,7 +99,7 @@ final class Histories {
       added.put(keyspace, history.added());
     });
     open.clear();
-    return added;
+    return Collections.unmodifiableMap(added);
   }
 
   void drop(int keyspace) {

@@ -9,6 +9,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -39,7 +40,7 @@ public final class PutPacks {
                   .setTtlMillis(puts.getTtlMillis()));
       singles.add(single.build());
     }
-    return singles;
+    return Collections.unmodifiableList(singles);
   }
 
   /** Returns the outcome of each of a command's {@link #singles}. */

@@ -156,7 +156,7 @@ public final class ShardFeeds {
       restore(keyspace, writer.head());
     });
     writers.clear();
-    return added;
+    return Collections.unmodifiableMap(added);
   }
 
   private void openDueFeeds(ShardTime time, MutableRows rows) {

@@ -7,6 +7,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.v1.Slice;
 import io.capstan.v1.SliceOrBuilder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
@@ -115,7 +116,7 @@ final class SliceTransition {
       for (String to : added) {
         if (regionOf.apply(from).equals(regionOf.apply(to))) {
           next.set(next.indexOf(from), to);
-          return next;
+          return Collections.unmodifiableList(next);
         }
       }
     }
@@ -125,7 +126,7 @@ final class SliceTransition {
     } else {
       next.add(added.get(0));
     }
-    return next;
+    return Collections.unmodifiableList(next);
   }
 
   static void plan(Slice.Builder slice, List<String> replicas) {

@@ -75,10 +75,10 @@ public final class Topology {
   private static Comparator<String> favored(ClusterState state) {
     List<String> preferred = state.metadata().getLeaderRegionsList();
     List<String> oldestFirst = state.nodes().stream().map(Node::getRegion).toList();
-    return Comparator.comparing((String region) -> rank(preferred, region))
-        .thenComparing(region -> -votersIn(state, state.shards(), region))
-        .thenComparing(region -> -votersIn(state, List.of(state.metadataGroup()), region))
-        .thenComparing(region -> rank(oldestFirst, region));
+    return Comparator.comparingInt((String region) -> rank(preferred, region))
+        .thenComparingLong(region -> -votersIn(state, state.shards(), region))
+        .thenComparingLong(region -> -votersIn(state, List.of(state.metadataGroup()), region))
+        .thenComparingInt(region -> rank(oldestFirst, region));
   }
 
   private static int rank(List<String> regions, String region) {

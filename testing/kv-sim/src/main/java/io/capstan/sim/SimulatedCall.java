@@ -98,7 +98,7 @@ final class SimulatedCall {
     long now = cluster.events().nowNanos();
     // Some requests reach a coordinator in another region, as retries do.
     if (!header.getRegion().isEmpty() && random.nextInt(8) > 0) {
-      nodes.sort(Comparator.comparing(node -> Regions.delayNanos(client, node)));
+      nodes.sort(Comparator.comparingLong(node -> Regions.delayNanos(client, node)));
     }
     nodes.sort(Comparator.comparing(node -> avoided.getOrDefault(node, 0L) > now));
   }

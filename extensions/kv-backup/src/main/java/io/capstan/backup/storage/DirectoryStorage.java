@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -69,7 +70,7 @@ public final class DirectoryStorage implements BackupStorage {
       return Map.of();
     }
     sizes.keySet().removeAll(HOUSEKEEPING);
-    return sizes;
+    return Collections.unmodifiableMap(sizes);
   }
 
   @Override

@@ -47,7 +47,7 @@ final class LeaderWatch implements AutoCloseable {
         leaders.values().stream()
             .map(seen -> seen.stream().map(cluster.layout::regionOf).toList())
             .toList();
-    Comparator<String> preference = Comparator.comparing(cluster.layout.regions()::indexOf);
+    Comparator<String> preference = Comparator.comparingInt(cluster.layout.regions()::indexOf);
     findings.check(
         name,
         regions.stream().map(path -> String.join(" -> ", path)).toList(),

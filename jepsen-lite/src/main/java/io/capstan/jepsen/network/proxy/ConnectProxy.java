@@ -81,6 +81,7 @@ final class ConnectProxy {
     }
 
     @Override
+    @SuppressWarnings("JdkObsolete") // hitEnd tells whether more input could still match
     protected void channelRead0(ChannelHandlerContext context, ByteBuf bytes) {
       request.append(bytes.toString(US_ASCII));
       Matcher line = REQUEST_LINE.matcher(request);

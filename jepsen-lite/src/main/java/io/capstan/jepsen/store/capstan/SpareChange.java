@@ -92,7 +92,7 @@ abstract class SpareChange implements NodeChange {
         members.swap(node, SPARE);
       }
 
-      /** Removes the node once the spare has its replicas, re-adds it, and moves them back. */
+      // Removes the node once the spare has its replicas, re-adds it, and moves them back.
       @Override
       public void end() {
         members.remove(node);

@@ -48,7 +48,7 @@ final class SmallHistories {
       return;
     }
     for (int i = 0; i < open.size(); i++) {
-      int process = open.remove(i);
+      int process = open.remove(/* index */ i);
       Kind kind = chosen.get(process);
       events.add(invoke(process, kind).end(kind.end(), events.size(), kind.returning()));
       extend(toBegin);
@@ -67,7 +67,7 @@ final class SmallHistories {
     events.add(invoke(process, kind));
     extend(toBegin - 1);
     events.remove(events.size() - 1);
-    open.remove(open.size() - 1);
+    open.remove(/* index */ open.size() - 1);
     chosen.remove(process);
   }
 

@@ -10,10 +10,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StalenessTest {
-  /** Writes 1, 2 and 3 complete at 10, 20 and 30 ms. The read starts at 45 ms. */
-  private static final String THREE_VERSIONS =
-      "0 i put x 1 n1 0; 0 ok put x 1 n1 10; 0 i put x 2 n1 12; 0 ok put x 2 n1 20;"
-          + "0 i put x 3 n1 25; 0 ok put x 3 n1 30; 1 i get x nil n2 45; 1 ok get x %s n2 46";
 
   @Test
   void stalenessIsMeasuredFromTheOldestMissedWrite() {
@@ -24,7 +20,13 @@ class StalenessTest {
   }
 
   private static void assertStale(int millis, int versions, String read) {
-    Staleness staleness = Staleness.of(HistoryText.of(THREE_VERSIONS.formatted(read)));
+    // Writes 1, 2 and 3 complete at 10, 20 and 30 ms. The read starts at 45 ms.
+    Staleness staleness =
+        Staleness.of(
+            HistoryText.of(
+                ("0 i put x 1 n1 0; 0 ok put x 1 n1 10; 0 i put x 2 n1 12; 0 ok put x 2 n1 20;"
+                        + "0 i put x 3 n1 25; 0 ok put x 3 n1 30; 1 i get x nil n2 45; 1 ok get x %s n2 46")
+                    .formatted(read)));
     assertEquals(Duration.ofMillis(millis), staleness.quantile(1), read);
     assertEquals(versions, staleness.kAtomicity(), read);
     assertEquals(millis == 0, staleness.reads().get(0).fresh());

@@ -69,6 +69,7 @@ final class Explanation {
     return view;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are not a dependency.
   void line(String heading, String format, Object... arguments) {
     String text = String.format(Locale.ROOT, format, arguments);
     lines.add(String.format(Locale.ROOT, "%-9s %s", heading, text));

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** A reader of Linux's {@code /proc/PID} that tolerates concurrent changes to the process. */
@@ -73,7 +74,7 @@ final class ProcFs {
           // The descriptor was closed, or the thread exited, after the directory was listed.
         }
       }
-      return results;
+      return Collections.unmodifiableList(results);
     } catch (IOException | DirectoryIteratorException exitedOrInaccessible) {
       return List.of();
     }

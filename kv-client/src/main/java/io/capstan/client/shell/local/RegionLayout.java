@@ -83,7 +83,8 @@ public record RegionLayout(List<String> nodeRegions, Optional<Duration> uniformR
     return IntStream.range(0, nodes.size())
         .boxed()
         .sorted(
-            Comparator.comparing(i -> Collections.frequency(regions.subList(0, i), regions.get(i))))
+            Comparator.comparingInt(
+                i -> Collections.frequency(regions.subList(0, i), regions.get(i))))
         .map(nodes::get)
         .toList();
   }

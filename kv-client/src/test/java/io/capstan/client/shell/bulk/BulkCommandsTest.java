@@ -142,9 +142,12 @@ final class BulkCommandsTest {
       kv(3, load + " --json");
       assertTrue(
           terminal.out().contains("\"loaded\":6,\"superseded\":1,\"rejected\":1,"), terminal.out());
-      String counts = "\"stored\":2,\"overwritten\":2,\"expired\":1,\"skipped\":%d,\"unknown\":0}";
       assertTrue(
-          terminal.out().contains(counts.formatted(input.endsWith("jsonl") ? 1 : 0)),
+          terminal
+              .out()
+              .contains(
+                  "\"stored\":2,\"overwritten\":2,\"expired\":1,\"skipped\":%d,\"unknown\":0}"
+                      .formatted(input.endsWith("jsonl") ? 1 : 0)),
           terminal.out());
       assertEquals("2", cluster.row("a"));
       assertEquals(2, directory.toFile().list().length);

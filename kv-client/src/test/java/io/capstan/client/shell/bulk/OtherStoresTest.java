@@ -32,7 +32,7 @@ final class OtherStoresTest {
   @TempDir private Path directory;
 
   /** A file with single quotes for double ones, its warning or "", and its rows. */
-  private record Export(String store, String text, String warning, Map<String, String> rows) {}
+  record Export(String store, String text, String warning, Map<String, String> rows) {}
 
   private static Stream<Export> exports() {
     Map<String, String> items = Map.of("ann/1.50", ITEM, "ann/x/y", BINARY_ITEM);

@@ -5,7 +5,6 @@ import io.capstan.v1.HotKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -90,6 +89,6 @@ final class HotKeys {
 
   /** Converts the samples of one window to requests per second. */
   static double perSecond(long samples) {
-    return (double) (samples << SAMPLE_BITS) / TimeUnit.NANOSECONDS.toSeconds(WINDOW_NANOS);
+    return (samples << SAMPLE_BITS) / (WINDOW_NANOS / 1e9);
   }
 }

@@ -10,6 +10,7 @@ import io.capstan.server.observability.stages.Stages;
 import io.capstan.server.scheduling.KeyspaceScheduler;
 import io.capstan.server.strong.shard.ShardReplica;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -90,7 +91,7 @@ public final class LocalSnapshots {
       }
       own.put(shard, replica);
     }
-    return own;
+    return Collections.unmodifiableMap(own);
   }
 
   private CompletionStage<Optional<TimedResult>> attempt(Read read, int attemptsLeft) {

@@ -21,6 +21,7 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OutcomeHeader;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,7 @@ public final class EarlierOutcomes {
               .setPinned(keyspace.getPinned())
               .build());
     }
-    return candidates;
+    return Collections.unmodifiableList(candidates);
   }
 
   /**

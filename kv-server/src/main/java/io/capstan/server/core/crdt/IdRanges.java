@@ -21,7 +21,8 @@ final class IdRanges {
   /** Sorts ranges and joins those that overlap or touch, keeping the later removal time. */
   static List<IdRange> union(Collection<IdRange> ranges) {
     List<IdRange> joined = new ArrayList<>();
-    for (IdRange next : ranges.stream().sorted(Comparator.comparing(IdRange::getFirst)).toList()) {
+    for (IdRange next :
+        ranges.stream().sorted(Comparator.comparingLong(IdRange::getFirst)).toList()) {
       IdRange last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
       if (last == null
           || (next.getFirst() > last.getLast() && next.getFirst() - 1 != last.getLast())) {

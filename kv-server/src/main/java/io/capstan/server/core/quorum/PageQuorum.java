@@ -5,6 +5,7 @@ import io.capstan.server.core.quorum.PageEffect.Ask;
 import io.capstan.server.core.quorum.PageEffect.Refused;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +85,7 @@ public final class PageQuorum {
       }
       effects.addAll(ask(need));
     }
-    return effects;
+    return Collections.unmodifiableList(effects);
   }
 
   private boolean isMet(QuorumRule need) {

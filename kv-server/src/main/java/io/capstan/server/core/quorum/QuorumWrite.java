@@ -7,6 +7,7 @@ import io.capstan.server.core.quorum.WriteEffect.Send;
 import io.capstan.server.core.quorum.WriteEffect.Unknown;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -50,7 +51,7 @@ public final class QuorumWrite {
     for (String node : needed.replicas()) {
       effects.add(pending.contains(node) ? new Send(node) : new Hint(node));
     }
-    return effects;
+    return Collections.unmodifiableList(effects);
   }
 
   /** Handles a replica's acknowledgment that it has stored the row or a later one. */
@@ -78,7 +79,7 @@ public final class QuorumWrite {
     if (!needed.isMetBy(each -> stored.contains(each) || pending.contains(each))) {
       effects.addAll(unknown());
     }
-    return effects;
+    return Collections.unmodifiableList(effects);
   }
 
   /** Handles the expiry of the request's deadline by storing hints for all pending replicas. */

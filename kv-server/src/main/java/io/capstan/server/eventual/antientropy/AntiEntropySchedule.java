@@ -106,7 +106,7 @@ final class AntiEntropySchedule {
     }
     return shared.stream()
         .filter(each -> waitedNanos(each, nowNanos) >= 0)
-        .sorted(Comparator.comparing(each -> -waitedNanos(each, nowNanos)))
+        .sorted(Comparator.comparingLong(each -> -waitedNanos(each, nowNanos)))
         .toList();
   }
 

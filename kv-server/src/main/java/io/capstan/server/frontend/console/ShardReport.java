@@ -5,6 +5,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardStatus;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +54,7 @@ record ShardReport(String name, Shard placed, Kind kind, String leader, List<Rep
             Kind.METADATA,
             answers,
             status -> status.hasMetadata() ? Optional.of(status.getMetadata()) : Optional.empty()));
-    return reports;
+    return Collections.unmodifiableList(reports);
   }
 
   private static Optional<ShardStatus> find(GetNodeStatusResponse status, Shard shard) {

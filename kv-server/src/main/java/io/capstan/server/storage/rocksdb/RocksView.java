@@ -10,6 +10,7 @@ import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.storage.StoreClosedException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -194,7 +195,7 @@ final class RocksView implements RowStore.View {
         pages.add(ended ? page.result() : completeUnlessFreed(page));
       }
     }
-    return pages;
+    return Collections.unmodifiableList(pages);
   }
 
   private static RocksIterator seek(RocksIterator rows, KeyRange range, ScanOrder order) {

@@ -8,6 +8,7 @@ import io.capstan.server.storage.RowStore.KeyRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
 import org.rocksdb.ColumnFamilyOptions;
@@ -74,7 +75,7 @@ final class Salvage {
         gaps.addAll(table.eraseBlocksIn(copy));
       }
       rewrite(copy);
-      return gaps;
+      return Collections.unmodifiableList(gaps);
     } catch (RocksDBException e) {
       if (!OpenRocks.isNoSpace(e)) {
         corruptFiles.ruleOutRewrite();

@@ -119,7 +119,7 @@ final class ExpiryIndex {
         }
       }
     }
-    return due;
+    return Collections.unmodifiableList(due);
   }
 
   private List<RowKey> takeDue(RowStore.View view, int keyspace, long shardTimeMillis, int max) {

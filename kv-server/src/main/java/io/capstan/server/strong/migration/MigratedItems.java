@@ -21,6 +21,7 @@ import io.capstan.v1.KeyspaceOrigin.Predecessor;
 import io.capstan.v1.Migration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -115,7 +116,7 @@ record MigratedItems(
           .setLast(to == row.getRememberedCount());
       chunks.add(Item.newBuilder().setSession(chunk).build());
     }
-    return chunks;
+    return Collections.unmodifiableList(chunks);
   }
 
   private MigrationStep.Session.Builder atTarget(SessionKey key) {

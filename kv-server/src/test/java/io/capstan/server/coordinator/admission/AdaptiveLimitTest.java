@@ -39,6 +39,10 @@ class AdaptiveLimitTest {
 
   @Test
   void sustainedHighLatencyLowersTheLimitToTheMinimum() {
+    lowerTheLimitToTheMinimum();
+  }
+
+  private void lowerTheLimitToTheMinimum() {
     for (int trip = 0; trip < 10; trip++) {
       roundTrip(SLOW, CONCURRENCY);
     }
@@ -74,7 +78,7 @@ class AdaptiveLimitTest {
 
   @Test
   void theLimitGrowsWhileItIsReachedAndLatencyIsLow() {
-    sustainedHighLatencyLowersTheLimitToTheMinimum();
+    lowerTheLimitToTheMinimum();
     roundTrip(QUICK, OPERATIONS_MIN);
 
     assertEquals(OPERATIONS_MIN + OPERATIONS_MIN / ANSWERS_PER_STEP, limit.get(now));
@@ -82,7 +86,7 @@ class AdaptiveLimitTest {
 
   @Test
   void theLimitResetsAfterAPeriodWithoutRefusals() {
-    sustainedHighLatencyLowersTheLimitToTheMinimum();
+    lowerTheLimitToTheMinimum();
     now += CALM_NANOS;
     limit.refused(now);
     now += CALM_NANOS;

@@ -5,7 +5,6 @@ import static io.capstan.server.coordinator.ThreeCrdtNodes.delete;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.get;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.header;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.put;
-import static io.capstan.server.coordinator.ThreeCrdtNodes.values;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -151,7 +150,7 @@ class CrdtOperationsTest {
     assertTrue(refusal.error().getMessage().contains("needs all replicas"), refusal::toString);
     nodes.heal();
     OperationResponse read = nodes.run(session, get(CART.row()));
-    assertEquals(List.of("later", "mine"), values(read.outcome()));
+    assertEquals(List.of("later", "mine"), ThreeCrdtNodes.values(read.outcome()));
     assertTrue(read.header().getUnsettled().isEmpty());
   }
 
@@ -171,7 +170,8 @@ class CrdtOperationsTest {
           assertThrows(CapstanException.class, () -> unsynced.run(session, get(CART.row())));
       assertTrue(refusal.error().getMessage().contains("sync interval"), refusal::toString);
       session.setLevel(Level.LEVEL_EVENTUAL);
-      assertEquals(List.of("mine"), values(unsynced.run(session, get(CART.row())).outcome()));
+      assertEquals(
+          List.of("mine"), ThreeCrdtNodes.values(unsynced.run(session, get(CART.row())).outcome()));
     }
   }
 
@@ -183,7 +183,8 @@ class CrdtOperationsTest {
         nodes.run(header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_ONE), get(CART.row()));
     OperationHeader.Builder session =
         header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE).setSession(weak.header().getSession());
-    assertEquals(List.of("a"), values(nodes.run(session, get(CART.row())).outcome()));
+    assertEquals(
+        List.of("a"), ThreeCrdtNodes.values(nodes.run(session, get(CART.row())).outcome()));
   }
 
   @Test

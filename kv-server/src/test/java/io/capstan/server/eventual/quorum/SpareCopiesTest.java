@@ -117,7 +117,8 @@ class SpareCopiesTest {
     assertFalse(delayed.isDone());
     for (int i = 0; i < 3; i++) {
       timers.tick();
-      assertTrue(CompletableFuture.allOf(delayed, write(), write()).isDone());
+      var next = write();
+      assertTrue(CompletableFuture.allOf(delayed, next, write()).isDone());
     }
   }
 

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** The steps of one seed. Each disturbs puts in flight, and then retries them. Not thread-safe. */
 final class ModelRun {
@@ -81,7 +80,7 @@ final class ModelRun {
   private void loseResponses() {
     List<Write> puts = workload.newPuts();
     traffic.loseResponses(
-        traffic.broadcast(Stream.concat(puts.stream(), puts.stream()).toList()),
+        traffic.broadcast(Collections.nCopies(2, puts).stream().flatMap(List::stream).toList()),
         FrameCall::awaitAll);
     round(puts);
     puts = workload.newPuts();

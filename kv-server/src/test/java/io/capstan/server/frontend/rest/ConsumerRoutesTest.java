@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ConsumerRoutesTest {
   private static final AtomicInteger NEXT = new AtomicInteger();
-  private static final String COUNT = "{'op':'increment','keyspace':'strong','key':'%s'}";
 
   private static TestNode node;
   private static ApiClient api;
@@ -331,7 +330,7 @@ class ConsumerRoutesTest {
   }
 
   private String count() {
-    return COUNT.formatted(source);
+    return "{'op':'increment','keyspace':'strong','key':'%s'}".formatted(source);
   }
 
   private String counted() {

@@ -177,10 +177,10 @@ final class HistoryModel {
       Comparator<RowRevision> order =
           switch (comparison.getGivenCase()) {
             case VALUE -> Comparator.comparing(RowRevision::getValue, KeyRanges.ORDER);
-            case CREATED -> Comparator.comparing(RowRevision::getCreated);
-            case MODIFIED -> Comparator.comparing(RowRevision::getModified);
-            case WRITES -> Comparator.comparing(RowRevision::getWrites);
-            default -> Comparator.comparing(RowRevision::getLease);
+            case CREATED -> Comparator.comparingLong(RowRevision::getCreated);
+            case MODIFIED -> Comparator.comparingLong(RowRevision::getModified);
+            case WRITES -> Comparator.comparingLong(RowRevision::getWrites);
+            default -> Comparator.comparingLong(RowRevision::getLease);
           };
       return (found.isEmpty() ? List.of(RowRevision.getDefaultInstance()) : found)
           .stream()

@@ -80,7 +80,7 @@ final class JdkKeys {
     ClassLoader loader = KeyForm.declarerOfEquals(value).getClassLoader();
     if (value instanceof Annotation || (value instanceof Type && !(value instanceof Class))) {
       return loader == null ? "Type" + KeyText.quote(value.toString()) : null;
-    } else if (loader != null && loader != ClassLoader.getPlatformClassLoader()) {
+    } else if (loader != null && !loader.equals(ClassLoader.getPlatformClassLoader())) {
       return null;
     } else if (value.getClass().getName().equals("javax.naming.ldap.LdapName")) {
       return Ldap.text(value);

@@ -17,12 +17,12 @@ import io.capstan.sim.strong.model.Count;
 import io.capstan.sim.strong.model.Key;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The reads of one request, and their checks. Weaker levels read no counters, because a shard may
@@ -196,7 +196,7 @@ final class Reads {
     List<Key> keys = new Keys(write.writtenKeys()).registers().all();
     List<Action.Read> reads = new ArrayList<>();
     return Application.sequentially(
-        Stream.concat(keys.stream(), keys.stream()).toList(),
+        Collections.nCopies(2, keys).stream().flatMap(List::stream).toList(),
         key ->
             get(key, Level.SESSION)
                 .thenAccept(read -> {

@@ -121,6 +121,6 @@ record ConversionCosts(OptionalLong millis, long pauseMillis, List<Disk> disks) 
 
   /** Returns the node that would have the least space left. */
   Optional<Disk> tightest() {
-    return disks.stream().min(Comparator.comparing(disk -> disk.freeBytes - disk.neededBytes));
+    return disks.stream().min(Comparator.comparingLong(disk -> disk.freeBytes - disk.neededBytes));
   }
 }

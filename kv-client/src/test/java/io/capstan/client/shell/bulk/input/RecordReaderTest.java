@@ -32,7 +32,7 @@ final class RecordReaderTest {
   /**
    * @param records as {@code LINE|field|field}, or {@code LINE!problem}
    */
-  private record Case(String file, Dialect dialect, List<String> records) {}
+  record Case(String file, Dialect dialect, List<String> records) {}
 
   private static Case reads(String file, Dialect dialect, String... records) {
     return new Case(file, dialect, List.of(records));

@@ -117,7 +117,7 @@ final class RecoveredPlacement {
     int holders = 0;
     Comparator<Node> holdersFirst =
         Comparator.comparing((Node node) -> !before.holdsShare(node))
-            .thenComparing(Node::getDutyValue);
+            .thenComparingInt(Node::getDutyValue);
     for (Node node : before.nodes().stream().sorted(holdersFirst).toList()) {
       String region = shrunk.regionOf(node.getId());
       boolean needed =

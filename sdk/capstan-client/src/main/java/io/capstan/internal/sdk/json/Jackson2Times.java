@@ -24,6 +24,7 @@ import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -165,7 +166,7 @@ public final class Jackson2Times {
       while (json.nextToken() != JsonToken.END_ARRAY) {
         elements.add(json.getText());
       }
-      return elements;
+      return Collections.unmodifiableList(elements);
     }
   }
 

@@ -139,7 +139,7 @@ public final class MetadataLog {
       int first = random.nextInt(shards.size() - 1);
       List<Shard> pair =
           shards.subList(first, first + 2).stream()
-              .sorted(Comparator.comparing(Shard::getId))
+              .sorted(Comparator.comparingInt(Shard::getId))
               .toList();
       start(
           ShardChange.Plan.newBuilder()
@@ -225,7 +225,7 @@ public final class MetadataLog {
   public List<Shard> inSliceOrder() {
     return state.shards().stream()
         .filter(shard -> shard.getSlices() > 0)
-        .sorted(Comparator.comparing(shard -> SliceRanges.of(shard).getFirst()))
+        .sorted(Comparator.comparingInt(shard -> SliceRanges.of(shard).getFirst()))
         .toList();
   }
 
