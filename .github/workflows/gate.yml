@@ -33,7 +33,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - run: bash .ci/run
+      - run: JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" bash .ci/run
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

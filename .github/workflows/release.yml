@@ -29,7 +29,7 @@ jobs:
           node-version: 26
       - run: deploy/release/build "$RUNNER_TEMP/release"
       - run: .ci/scenarios/archive "$RUNNER_TEMP/release"
-      - run: bash .ci/run
+      - run: JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" bash .ci/run
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}
