@@ -72,11 +72,10 @@ public final class CassandraAdapter implements KvAdapter {
   public CompletionStage<?> get(byte[] key) {
     return session
         .executeAsync(select.bind(ByteBuffer.wrap(key)))
-        .thenApply(
-            rows -> {
-              Row row = rows.one();
-              return row == null ? null : row.getByteBuffer(0);
-            });
+        .thenApply(rows -> {
+          Row row = rows.one();
+          return row == null ? null : row.getByteBuffer(0);
+        });
   }
 
   @Override

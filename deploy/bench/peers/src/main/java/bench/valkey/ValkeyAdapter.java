@@ -35,6 +35,7 @@ public final class ValkeyAdapter implements KvAdapter {
   private List<CompletableFuture<?>> waiting = new ArrayList<>();
   private boolean waitInFlight;
 
+  @SuppressWarnings("deprecation") // An enum has name(), which the interface deprecates.
   private enum Keyword implements ProtocolKeyword {
     WAITAOF;
 
@@ -77,17 +78,16 @@ public final class ValkeyAdapter implements KvAdapter {
       CommandArgs<byte[], byte[]> oneEach = new CommandArgs<>(BYTES).add(1).add(1).add(0);
       answer = writes.dispatch(Keyword.WAITAOF, new ArrayOutput<>(BYTES), oneEach);
     }
-    answer.whenComplete(
-        (count, failure) -> {
-          for (CompletableFuture<?> put : covered) {
-            if (failure == null) {
-              put.complete(null);
-            } else {
-              put.completeExceptionally(failure);
-            }
-          }
-          awaitReplication();
-        });
+    answer.whenComplete((count, failure) -> {
+      for (CompletableFuture<?> put : covered) {
+        if (failure == null) {
+          put.complete(null);
+        } else {
+          put.completeExceptionally(failure);
+        }
+      }
+      awaitReplication();
+    });
   }
 
   @Override

@@ -115,12 +115,11 @@ public final class MongodbBinding extends DB {
   @SuppressWarnings("NonApiType") // required by the YCSB API
   private static HashMap<String, ByteIterator> decode(BsonDocument document) {
     HashMap<String, ByteIterator> values = new HashMap<>();
-    document.forEach(
-        (name, value) -> {
-          if (value.isBinary()) {
-            values.put(name, new ByteArrayByteIterator(value.asBinary().getData()));
-          }
-        });
+    document.forEach((name, value) -> {
+      if (value.isBinary()) {
+        values.put(name, new ByteArrayByteIterator(value.asBinary().getData()));
+      }
+    });
     return values;
   }
 }
