@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<extensions xmlns="http://maven.apache.org/EXTENSIONS/1.2.0">
+<extensions xmlns="http://maven.apache.org/EXTENSIONS/1.1.0">
   <!-- Builds the critical path first. Maven's scheduler starts jepsen-lite last, which leaves a core idle.
        Extensions load before pom.xml, so the version cannot be defined there. -->
   <extension>
