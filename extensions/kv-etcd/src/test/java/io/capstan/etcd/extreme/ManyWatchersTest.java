@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.WatchRequest;
 import io.capstan.v1.WatchResponse;
@@ -56,6 +57,7 @@ class ManyWatchersTest {
 
       ByteString value = ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]);
       KEYS.forEach(key -> node.put(keyspace, key, value));
+      Await.until("watches wait", () -> node.metric("capstan_watch_memory_pauses_total") > 0);
       watchers.forEach(watcher -> watcher.call.request(Integer.MAX_VALUE));
       awaitAll(watchers, watcher -> watcher.outcome);
 

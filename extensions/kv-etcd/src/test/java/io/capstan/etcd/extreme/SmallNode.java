@@ -51,13 +51,14 @@ public final class SmallNode implements AutoCloseable {
   final int raftPort;
   final int adminPort;
   public final int etcdPort = UnusedPorts.one();
+  private final TestNode node;
   private final Path log;
   private final Process process;
   private final ManagedChannel channel;
 
   /** Starts the process without waiting until it serves. */
   public SmallNode(Path directory) throws IOException {
-    TestNode node = new TestNode(directory.resolve("n1"));
+    node = new TestNode(directory.resolve("n1"));
     dataPort = node.port;
     raftPort = node.raftPort;
     adminPort = node.adminPort;
@@ -183,6 +184,17 @@ public final class SmallNode implements AutoCloseable {
     KeyValueGrpc.newBlockingStub(channel)
         .withDeadlineAfter(ExtremeRequestsTest.TIMEOUT)
         .put(request.build());
+  }
+
+  /** Returns the value of a metric without labels. */
+  double metric(String name) {
+    return node.page("/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findAny()
+        .orElseThrow();
   }
 
   public boolean isAlive() {

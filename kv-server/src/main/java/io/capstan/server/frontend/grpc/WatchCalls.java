@@ -178,7 +178,7 @@ final class WatchCalls {
 
     /** Waits without the page, whose memory nothing would count. */
     private void readAgainWithRoom(Reader reader, long bytes) {
-      afterPause(() -> {
+      afterPauseForMemory(() -> {
         if (memory.canQueueWithHeadroom(bytes)) {
           unread.add(reader);
         } else {
@@ -187,7 +187,12 @@ final class WatchCalls {
       });
     }
 
-    private void afterPause(Runnable step) {
+    /** Also sends a heartbeat if one is due, because no page arrives while all readers wait. */
+    private void afterPauseForMemory(Runnable step) {
+      counted.pausedForMemory();
+      if (isHeartbeatDue() && answers.isReady()) {
+        send(WatchResponse.newBuilder(), requireNonNull(watch).position());
+      }
       Duration pause = Duration.ofMillis(jitter.nextInt(PAUSE_MILLIS_MAX));
       then(Timers.system().delay(pause), elapsed -> step.run());
     }
@@ -195,7 +200,7 @@ final class WatchCalls {
     private void readLargePage() {
       awaitingLargePage = true;
       if (!memory.canQueueWithHeadroom(LARGE_PAGE_BYTES)) {
-        afterPause(() -> awaitingLargePage = false);
+        afterPauseForMemory(() -> awaitingLargePage = false);
         return;
       }
       memory.setBacklog(LARGE_PAGE_BYTES);
@@ -219,11 +224,15 @@ final class WatchCalls {
       unread.add(reader);
       if (!changes.isEmpty()
           || scanning != WatchPositions.isScanning(open.position())
-          || ticker.nanos() - sentNanos >= HEARTBEAT.toNanos()) {
+          || isHeartbeatDue()) {
         send(
             WatchResponse.newBuilder().addAllChanges(changes).setShard(page.shard()),
             open.position());
       }
+    }
+
+    private boolean isHeartbeatDue() {
+      return ticker.nanos() - sentNanos >= HEARTBEAT.toNanos();
     }
 
     private void send(WatchResponse.Builder response, WatchPosition position) {

@@ -23,6 +23,7 @@ public final class ClientMeters {
   private final KeyspaceLabels labels;
   private final RequestMeters operations;
   private final Predicate<String> keyspaceExists;
+  private final Counter memoryPauses;
   private final Map<Series, Counter> counters = new ConcurrentHashMap<>();
   // A shortcut by keyspace label for the most frequent series, which avoids allocating its key.
   private final Map<String, Counter> pipelineSuccesses = new ConcurrentHashMap<>();
@@ -32,16 +33,22 @@ public final class ClientMeters {
       MeterRegistry registry,
       KeyspaceLabels labels,
       RequestMeters operations,
+      Counter memoryPauses,
       Predicate<String> keyspaceExists) {
     this.registry = registry;
     this.labels = labels;
     this.operations = operations;
+    this.memoryPauses = memoryPauses;
     this.keyspaceExists = keyspaceExists;
   }
 
   /** Starts tracking a request that has its own call or HTTP exchange. */
   public ClientRequest begin(FrontEnd frontEnd, ClientRequest.Kind kind) {
     return new ClientRequest(this, frontEnd, kind);
+  }
+
+  void watchPausedForMemory() {
+    memoryPauses.increment();
   }
 
   void opened(FrameOutcomes frame) {

@@ -54,6 +54,13 @@ public final class ClientRequest {
     }
   }
 
+  /** Records that a watch pauses, because the node has no memory for its changes. */
+  public void pausedForMemory() {
+    if (meters != null) {
+      meters.watchPausedForMemory();
+    }
+  }
+
   /** Records that the client has timed out, canceled the request or disconnected. */
   public void abandoned() {
     answered(kind == Kind.SHORT ? Failure.DEADLINE_EXCEEDED : null);

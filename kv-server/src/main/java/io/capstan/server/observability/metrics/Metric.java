@@ -263,6 +263,12 @@ public enum Metric {
       Labels.NONE,
       "watch requests that failed because the history or change feed no longer has"
           + " the changes that they asked for"),
+  WATCH_MEMORY_PAUSES(
+      "capstan_watch_memory_pauses_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "pauses of about 100 ms before a gRPC or HTTP watch reads a shard or replica again,"
+          + " because the node has no memory for its changes"),
   FEED_RETAINED(
       "capstan_feed_retained_bytes",
       Kind.GAUGE,

@@ -49,6 +49,7 @@ public final class Metrics implements AutoCloseable {
   private final Counter readRoundsFailed = counter(Metric.READ_ROUNDS_FAILED);
   private final DistributionSummary readRoundReads = summary(Metric.READ_ROUND_READS);
   private final Counter peerHelloFailures = counter(Metric.PEER_HELLO_FAILURES);
+  private final Counter watchMemoryPauses = counter(Metric.WATCH_MEMORY_PAUSES);
   private final Timer raftSyncs = timer(Metric.RAFT_SYNC);
   private final Timer storeSyncs = timer(Metric.STORAGE_SYNC);
   private final HistoryMeters history = new HistoryMeters(this::counter);
@@ -95,7 +96,7 @@ public final class Metrics implements AutoCloseable {
 
   /** Creates the counters of client requests, which label only the keyspaces that exist. */
   public ClientMeters newClientMeters(Predicate<String> keyspaceExists) {
-    var clients = new ClientMeters(registry, labels, requests, keyspaceExists);
+    var clients = new ClientMeters(registry, labels, requests, watchMemoryPauses, keyspaceExists);
     beforeScrape.add(clients::recordOverdue);
     return clients;
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.grpc;
 
+import static java.util.Collections.nCopies;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -32,10 +33,12 @@ import io.capstan.v1.WatchRequest;
 import io.capstan.v1.WatchResponse;
 import io.capstan.watch.FeedBookmarks;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,6 +55,7 @@ class WatchCallsTest {
   private final StreamMemory own = memory.openStream();
   private final Feed feed = new Feed();
   private final Client client = new Client();
+  private final AtomicLong nanos = new AtomicLong();
 
   @BeforeEach
   void watch() {
@@ -63,7 +67,7 @@ class WatchCallsTest {
     var gateway = Gateways.isolated(() -> state, feed, Runnable::run, Ticker.system());
     var request = WatchRequest.newBuilder().setKeyspace("strong").build();
     own.asCurrent(() -> {
-      new WatchCalls(gateway, Runnable::run, Ticker.system()).serve(request, client);
+      new WatchCalls(gateway, Runnable::run, nanos::get).serve(request, client);
       return true;
     });
     Await.until("the watch polls", () -> feed.polls > 0 || !client.received.isEmpty());
@@ -107,6 +111,21 @@ class WatchCallsTest {
     assertEquals(List.of(), client.received);
 
     feed.oldest = 50;
+    others.setBacklog(0);
+    assertReceives(60);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3 << 10, 30 << 10})
+  void aWatchThatWaitsForMemorySendsHeartbeatsThatSkipNoChange(int bytes) {
+    feed.append(60, bytes);
+    for (int heartbeats = 1; heartbeats <= 2; heartbeats++) {
+      int responses = heartbeats + 1;
+      nanos.addAndGet(Duration.ofSeconds(10).toNanos());
+      Await.until("a heartbeat arrives", () -> client.bookmarks.size() >= responses);
+    }
+    assertEquals(nCopies(3, client.bookmarks.get(0)), client.bookmarks);
+
     others.setBacklog(0);
     assertReceives(60);
   }
@@ -183,12 +202,14 @@ class WatchCallsTest {
 
   private static final class Client extends ServerCallStreamObserver<WatchResponse> {
     private final List<String> received = new CopyOnWriteArrayList<>();
+    private final List<String> bookmarks = new CopyOnWriteArrayList<>();
     private volatile boolean ready = true;
     private Runnable onReady;
     private Runnable onCancel;
 
     @Override
     public void onNext(WatchResponse response) {
+      bookmarks.add(response.getBookmark());
       response
           .getChangesList()
           .forEach(one -> received.add("change " + one.getEvent().getPosition()));

@@ -237,7 +237,18 @@ class WatchRouteTest {
         api.put(keyspace + "/keys/small", "").expect(200);
         assertEquals(List.of("small"), small.next("change").keys());
       }
+      String before = memoryPauses();
+      Await.until("the waiting watches are counted", () -> !memoryPauses().equals(before));
     }
+  }
+
+  private static String memoryPauses() {
+    return node.page("/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith("capstan_watch_memory_pauses_total "))
+        .findAny()
+        .orElseThrow();
   }
 
   @Test

@@ -9,6 +9,8 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch.Page;
 import io.capstan.server.coordinator.gateway.KeyspaceWatch.Reader;
 import io.capstan.server.frontend.http.BodyReservation;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.observability.metrics.ClientRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,6 +38,7 @@ final class PageFetcher {
   record Arrival(Reader reader, Supplier<ByteString> consume, long reservedBytes) {}
 
   private final BodyReservation memory;
+  private final ClientRequest counted;
   private final long headroom;
   private final PageEvents events;
   private final Timers timers;
@@ -44,12 +47,13 @@ final class PageFetcher {
 
   /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
   PageFetcher(
-      BodyReservation memory,
+      WebRequest request,
       long headroom,
       PageEvents events,
       Timers timers,
       Consumer<Arrival> arrivals) {
-    this.memory = memory;
+    this.memory = request.memory();
+    this.counted = request.counted();
     this.headroom = headroom;
     this.events = events;
     this.timers = timers;
@@ -71,6 +75,7 @@ final class PageFetcher {
       return;
     }
     if (!memory.tryAdd(bytes, headroom)) {
+      counted.pausedForMemory();
       fetchLater(reader, bytes);
       return;
     }

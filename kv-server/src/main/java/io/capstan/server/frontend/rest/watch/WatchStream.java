@@ -47,7 +47,7 @@ final class WatchStream implements BodyStream {
     this.onClose = onClose;
     this.pages =
         new PageFetcher(
-            call.request.memory(),
+            call.request,
             headroom,
             new PageEvents(watch, call.keyForm, call.backend),
             call.backend.timers(),
