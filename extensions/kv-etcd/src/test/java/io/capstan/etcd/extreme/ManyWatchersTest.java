@@ -100,6 +100,32 @@ class ManyWatchersTest {
     }
   }
 
+  @Test
+  void theLogSaysWhyWatchesWereCanceledAndHasNoStackTraces(@TempDir Path directory)
+      throws IOException {
+    try (var node = new SmallNode(directory)) {
+      node.awaitReady();
+      node.createKeyspaces();
+      ManagedChannel stalled = SmallNode.connectWithSmallWindow(node.dataPort);
+      try {
+        List<Watcher> watchers =
+            Stream.generate(() -> new Watcher(stalled, "history")).limit(100).toList();
+        awaitAll(watchers, watcher -> watcher.started);
+        node.put("history", "a", ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]));
+        Await.until("the log says why", () -> !node.logLines("does not read").isEmpty());
+        // A client learns of the cancellation only when it reads.
+        watchers.forEach(watcher -> watcher.call.request(1));
+        Await.until(
+            "a watch has ended",
+            () -> watchers.stream().anyMatch(watcher -> watcher.outcome.isDone()));
+
+        assertEquals(List.of(), node.logLines("Http2Exception"));
+      } finally {
+        stalled.shutdownNow();
+      }
+    }
+  }
+
   private static void awaitAll(
       List<Watcher> watchers, Function<Watcher, CompletableFuture<?>> event) {
     allOf(watchers.stream().map(event).toArray(CompletableFuture<?>[]::new)).join();

@@ -22,11 +22,13 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** A node process on loopback that has a 256 MiB heap and exits if it runs out. */
@@ -202,13 +204,16 @@ public final class SmallNode implements AutoCloseable {
   }
 
   /** Returns the lines of the log that report an exhausted heap, stack or direct memory. */
-  List<String> memoryErrors() throws IOException {
+  List<String> memoryErrors() {
+    return logLines("MemoryError|StackOverflowError");
+  }
+
+  /** Returns the first few distinct lines of the log that contain a regular expression. */
+  List<String> logLines(String regex) {
     try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
-      return lines
-          .filter(line -> line.contains("MemoryError") || line.contains("StackOverflowError"))
-          .distinct()
-          .limit(5)
-          .toList();
+      return lines.filter(Pattern.compile(regex).asPredicate()).distinct().limit(5).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

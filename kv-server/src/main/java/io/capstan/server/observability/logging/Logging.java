@@ -10,8 +10,11 @@ import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.FilterReply;
 import io.capstan.server.config.LiveSettings;
 import io.capstan.server.config.LogConfig;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,13 @@ public final class Logging {
   private static final java.util.logging.Logger CHANNELS =
       java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
+  /**
+   * The gRPC logger that prints a stack trace whenever a call is canceled with unsent responses,
+   * which is normal. The server logs why it cancels calls.
+   */
+  private static final java.util.logging.Logger STREAMS =
+      java.util.logging.Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
+
   private Logging() {}
 
   /**
@@ -61,7 +71,12 @@ public final class Logging {
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
     CHANNELS.setLevel(java.util.logging.Level.SEVERE);
+    STREAMS.setFilter(event -> !isStreamClosed(event.getThrown()));
     Audit.startReportingCounts();
+  }
+
+  private static boolean isStreamClosed(@Nullable Throwable cause) {
+    return cause instanceof Http2Exception http2 && http2.error() == Http2Error.STREAM_CLOSED;
   }
 
   /** Changes the lowest severity of Capstan's own events that this process logs. */

@@ -31,6 +31,7 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
   final MemoryPool.Share sendBuffers;
   final Ticker ticker;
 
+  private final GrpcMemory memory;
   private final ChannelHandlerContext context;
   private final Http2ConnectionHandler http2;
   private final Map<Integer, InboundCall<?, ?>> open = new HashMap<>();
@@ -39,6 +40,7 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
   private BudgetedConnection(Channel channel, Http2ConnectionHandler http2, GrpcMemory memory) {
     super(http2.decoder().frameListener());
     this.context = channel.pipeline().context(http2);
+    this.memory = memory;
     this.http2 = http2;
     this.calls = memory.calls.new Share();
     this.requests = memory.requests.new Share();
@@ -131,6 +133,7 @@ final class BudgetedConnection extends Http2FrameListenerDecorator {
       if (!open.containsKey(stream.id())) {
         return;
       }
+      memory.canceled(context.channel().remoteAddress());
       long code = Http2Error.CANCEL.code();
       try {
         listener.onRstStreamRead(context, stream.id(), code);

@@ -2,10 +2,13 @@ package io.capstan.server.transport.budget;
 
 import io.capstan.runtime.Ticker;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import java.net.SocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The node-wide memory pools of the gRPC ports. Thread-safe.
@@ -15,10 +18,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * that a retry finds room.
  */
 public final class GrpcMemory {
+  private static final Logger LOG = LoggerFactory.getLogger(GrpcMemory.class);
+
   /** Room for the largest request or response, however small the heap is. */
   private static final long POOL_BYTES_MIN = 24 << 20;
 
   private static final long EVICTION_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   final MemoryPool calls;
   final MemoryPool requests;
@@ -33,11 +40,14 @@ public final class GrpcMemory {
   private final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
   private final MemoryPool.Share detachedCalls;
   private final AtomicLong lastEvictionNanos;
+  private final AtomicLong lastWarningNanos;
+  private final AtomicLong canceledCalls = new AtomicLong();
 
   /** Creates the pools for a JVM with these limits on its heap and its direct memory. */
   public GrpcMemory(long heapBytes, long directBytes, Ticker ticker) {
     this.ticker = ticker;
     this.lastEvictionNanos = new AtomicLong(ticker.nanos());
+    this.lastWarningNanos = new AtomicLong(ticker.nanos() - WARNING_INTERVAL_NANOS);
     long either = Math.min(heapBytes, directBytes);
     this.calls = pool("open calls", heapBytes / 4, /* heapWeight= */ 0);
     this.detachedCalls = calls.new Share();
@@ -79,11 +89,28 @@ public final class GrpcMemory {
   }
 
   void evictStalledCalls() {
-    long now = ticker.nanos();
-    long last = lastEvictionNanos.get();
-    if (now - last >= EVICTION_INTERVAL_NANOS && lastEvictionNanos.compareAndSet(last, now)) {
+    if (tryStartInterval(lastEvictionNanos, EVICTION_INTERVAL_NANOS)) {
       connections.forEach(BudgetedConnection::evictStalledCalls);
     }
+  }
+
+  /** Logs that a call was canceled to free its memory, at most once per minute. */
+  void canceled(SocketAddress client) {
+    long total = canceledCalls.incrementAndGet();
+    if (tryStartInterval(lastWarningNanos, WARNING_INTERVAL_NANOS)) {
+      LOG.warn(
+          "Canceled a gRPC call from {} because its client does not read and this node is short of"
+              + " memory ({} since the node started); fix the client, or increase the heap",
+          client,
+          total);
+    }
+  }
+
+  /** Returns true to one caller if the interval that began at {@code startNanos} is over. */
+  private boolean tryStartInterval(AtomicLong startNanos, long intervalNanos) {
+    long now = ticker.nanos();
+    long start = startNanos.get();
+    return now - start >= intervalNanos && startNanos.compareAndSet(start, now);
   }
 
   void opened(BudgetedConnection connection) {
