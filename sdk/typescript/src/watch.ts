@@ -39,7 +39,7 @@ export type Change<K, V> = ({ type: "put"; value: V } | { type: "delete"; value?
 
 /**
  * A change, or a marker: `ready` once the watch has started, `scanned` after the existing rows, and
- * `progress` while nothing changes. Resuming from a bookmark may repeat changes, but never skips one.
+ * `progress` as a heartbeat. Resuming from a bookmark may repeat changes, but never skips one.
  */
 export type WatchEvent<K, V> = (Change<K, V> | { type: "ready" | "scanned" | "progress" }) & {
   bookmark: string;
