@@ -112,9 +112,9 @@ class ManyWatchersTest {
             Stream.generate(() -> new Watcher(stalled, "history")).limit(100).toList();
         awaitAll(watchers, watcher -> watcher.started);
         node.put("history", "a", ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]));
-        Await.until("the log says why", () -> !node.logLines("does not read").isEmpty());
+        Await.until("the log says why", () -> !node.logLines("short of memory").isEmpty());
         // A client learns of the cancellation only when it reads.
-        watchers.forEach(watcher -> watcher.call.request(1));
+        watchers.forEach(watcher -> watcher.call.request(Integer.MAX_VALUE));
         Await.until(
             "a watch has ended",
             () -> watchers.stream().anyMatch(watcher -> watcher.outcome.isDone()));

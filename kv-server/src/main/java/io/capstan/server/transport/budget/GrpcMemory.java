@@ -99,8 +99,8 @@ public final class GrpcMemory {
     long total = canceledCalls.incrementAndGet();
     if (tryStartInterval(lastWarningNanos, WARNING_INTERVAL_NANOS)) {
       LOG.warn(
-          "Canceled a gRPC call from {} because its client does not read and this node is short of"
-              + " memory ({} since the node started); fix the client, or increase the heap",
+          "Canceled a gRPC call from {} with unread responses, because this node is short of memory"
+              + " ({} since it started); check that all clients read, or increase the heap",
           client,
           total);
     }
