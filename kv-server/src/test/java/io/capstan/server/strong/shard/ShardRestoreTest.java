@@ -33,6 +33,7 @@ import io.capstan.v1.Put;
 import io.capstan.v1.PutRequest;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -259,7 +260,7 @@ class ShardRestoreTest {
               .filter(file -> file.getFileName().toString().matches("log_0-.*|log_.*_0"))
               .count()
           > 1;
-    } catch (IOException e) {
+    } catch (IOException | UncheckedIOException changing) {
       return true;
     }
   }
