@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -130,6 +131,20 @@ class WatchCallsTest {
     assertReceives(60);
   }
 
+  @Test
+  void aClientThatDoesNotReadGetsNoHeartbeatsWhileItsWatchWaitsForMemory() {
+    feed.append(60, 3 << 10);
+    client.ready = false;
+    nanos.addAndGet(Duration.ofSeconds(10).toNanos());
+    int checks = client.readinessChecks.get();
+    // Each pause checks at most twice, so at least one whole pause has passed.
+    Await.until("the watch pauses again", () -> client.readinessChecks.get() >= checks + 4);
+    assertEquals(1, client.bookmarks.size());
+
+    client.ready = true;
+    Await.until("a heartbeat arrives", () -> client.bookmarks.size() == 2);
+  }
+
   private void assertReceives(long position) {
     Await.until("the client receives something", () -> !client.received.isEmpty());
     assertEquals(List.of("change " + position), client.received);
@@ -203,6 +218,7 @@ class WatchCallsTest {
   private static final class Client extends ServerCallStreamObserver<WatchResponse> {
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final List<String> bookmarks = new CopyOnWriteArrayList<>();
+    private final AtomicInteger readinessChecks = new AtomicInteger();
     private volatile boolean ready = true;
     private Runnable onReady;
     private Runnable onCancel;
@@ -227,6 +243,7 @@ class WatchCallsTest {
 
     @Override
     public boolean isReady() {
+      readinessChecks.incrementAndGet();
       return ready;
     }
 
