@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -65,11 +66,22 @@ record LogFiles(Path data) implements NodeLogs {
     }
   }
 
-  /** Returns the highest-numbered RocksDB log, which is the newest. */
+  /**
+   * Returns the highest-numbered RocksDB log, which is the newest. Reads only names, because a
+   * running node may delete any of its files.
+   */
   private Optional<Path> newestRowLog() {
-    return files(data.resolve("eventual"), "").stream()
-        .filter(file -> file.toString().endsWith(".log"))
-        .max(Comparator.comparing(Path::toString));
+    Path rows = data.resolve("eventual");
+    if (!Files.isDirectory(rows)) {
+      return Optional.empty();
+    }
+    try (Stream<Path> files = Files.list(rows)) {
+      return files
+          .filter(file -> file.toString().endsWith(".log"))
+          .max(Comparator.comparing(Path::toString));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static List<Path> files(Path directory, String prefix) {
@@ -91,9 +103,12 @@ record LogFiles(Path data) implements NodeLogs {
     return data.relativize(file).toString();
   }
 
+  /** Returns 0 for a log that its node has deleted. */
   private static long size(Path file) {
     try {
       return Files.size(file);
+    } catch (NoSuchFileException deleted) {
+      return 0;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

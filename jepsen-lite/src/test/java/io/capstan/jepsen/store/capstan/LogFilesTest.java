@@ -10,11 +10,13 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +61,30 @@ class LogFilesTest {
       for (Path file : files.toList()) {
         Files.copy(file, to.resolve(String.valueOf(file.getFileName())));
       }
+    }
+  }
+
+  @Test
+  void lengthsToleratesFilesThatARunningNodeDeletes() throws IOException {
+    Path rows = Files.createDirectories(data.resolve("eventual"));
+    Path log = Files.write(rows.resolve("000009.log"), new byte[3]);
+    var compactions = CompletableFuture.runAsync(() -> createAndDelete(rows.resolve("000008.sst")));
+    try {
+      do {
+        assertEquals(Map.of(log.toString(), 3L), new LogFiles(data).lengths());
+      } while (!compactions.isDone());
+    } finally {
+      compactions.join();
+    }
+  }
+
+  private static void createAndDelete(Path file) {
+    try {
+      for (int i = 0; i < 5000; i++) {
+        Files.delete(Files.createFile(file));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
