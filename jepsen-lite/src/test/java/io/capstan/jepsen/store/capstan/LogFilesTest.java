@@ -78,6 +78,13 @@ class LogFilesTest {
     }
   }
 
+  @Test
+  void aLogThatIsListedButGoneIsEmpty() throws IOException {
+    Path rows = Files.createDirectories(data.resolve("eventual"));
+    Path log = Files.createSymbolicLink(rows.resolve("000009.log"), rows.resolve("deleted"));
+    assertEquals(Map.of(log.toString(), 0L), new LogFiles(data).lengths());
+  }
+
   private static void createAndDelete(Path file) {
     try {
       for (int i = 0; i < 5000; i++) {

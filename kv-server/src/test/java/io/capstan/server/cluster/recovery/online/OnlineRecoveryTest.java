@@ -44,6 +44,7 @@ import io.capstan.version.Version;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -363,18 +364,26 @@ class OnlineRecoveryTest {
       cluster.awaitAgreement(0);
       List<String> lost = List.of("n3", "n4", "n5");
       lost.forEach(cluster::stop);
-      try (Stream<Path> files = Files.walk(cluster.node("n2").directory)) {
-        for (Path segment :
-            files.filter(file -> file.toFile().getName().startsWith("log_")).toList()) {
-          Files.writeString(segment, "no segment header", StandardOpenOption.WRITE);
-        }
-      }
+      Await.until("n2 has corrupt logs", () -> corruptsLogs(cluster.node("n2").directory));
 
       assertFails("stop it and name it as lost too", () -> cluster.recover(lost));
 
       cluster.stop("n2");
       cluster.recover(List.of("n2", "n3", "n4", "n5"));
       assertEquals("kept", cluster.read("key"));
+    }
+  }
+
+  /** Returns false if the running node has renamed or deleted a file meanwhile. */
+  private static boolean corruptsLogs(Path node) {
+    try (Stream<Path> files = Files.walk(node)) {
+      for (Path segment :
+          files.filter(file -> file.toFile().getName().startsWith("log_")).toList()) {
+        Files.writeString(segment, "no segment header", StandardOpenOption.WRITE);
+      }
+      return true;
+    } catch (IOException | UncheckedIOException changing) {
+      return false;
     }
   }
 

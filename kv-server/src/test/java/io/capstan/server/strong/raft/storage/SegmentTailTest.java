@@ -59,6 +59,7 @@ class SegmentTailTest {
     cluster.start(node.spec.nodeId());
     // The disk rejects gaps, so the entries before the torn one come from the follower's own log.
     Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
+    cluster.stop(node.spec.nodeId());
     String kept = Files.readString(files("torn-log_inprogress_").get(0), ISO_8859_1);
     assertTrue(kept.endsWith("th"), kept);
   }
@@ -68,6 +69,7 @@ class SegmentTailTest {
     writeSegment();
     cluster.start(node.spec.nodeId());
     Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
+    cluster.stop(node.spec.nodeId());
     assertEquals(List.of(), files("torn-"));
   }
 
