@@ -161,10 +161,14 @@ final class AdminTest {
   }
 
   private CompletionStage<List<Keyspace>> ensure(String name) {
+    return ensure(name, Duration.ofMinutes(1));
+  }
+
+  private CompletionStage<List<Keyspace>> ensure(String name, Duration limit) {
     var permanent = CreateKeyspaceRequest.newBuilder().setName(name).setMode(Mode.MODE_STRONG);
     var definition =
         new KeyspaceDefinition(permanent.build(), AlterKeyspaceRequest.getDefaultInstance());
-    return client.admin().ensureKeyspaces(List.of(definition), Duration.ofMinutes(1));
+    return client.admin().ensureKeyspaces(List.of(definition), limit);
   }
 
   private void nextChangeOfEachNode(Change change) {
@@ -188,6 +192,18 @@ final class AdminTest {
     nextChangeOfEachNode(Change.refuse(Failure.OUTCOME_UNKNOWN));
 
     assertEquals("new", done(ensure("new")).get(0).getName());
+  }
+
+  @Test
+  void aRefusalIsNotHiddenByASurveyThatFailsLater() throws Exception {
+    nextChangeOfEachNode(Change.refuse(Failure.OVERLOADED));
+    cluster.isNotDescribedAfterAChange();
+    client.connect(Duration.ofMinutes(1));
+
+    CapstanException failure = failed(ensure("new", Duration.ofSeconds(5)));
+
+    assertEquals(Failure.OVERLOADED, failure.failure());
+    assertTrue(failure.getMessage().contains("as scripted; after that, "), failure.getMessage());
   }
 
   @Test

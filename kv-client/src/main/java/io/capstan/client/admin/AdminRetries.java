@@ -19,6 +19,7 @@ import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The retry loop of administrative calls, which tries one node after another. Thread-safe. */
 public final class AdminRetries {
@@ -32,6 +33,8 @@ public final class AdminRetries {
   private final Executor delayed;
   private final Ticker ticker;
   private final Duration deadline;
+
+  private record FailedAttempt(String address, Duration duration, CapstanException cause) {}
 
   public AdminRetries(
       ClusterViews views,
@@ -137,7 +140,7 @@ public final class AdminRetries {
   /** Retries in rounds, because all nodes reject changes during a metadata group election. */
   private <T> CompletableFuture<T> inRounds(
       List<String> addresses, Function<String, CompletableFuture<T>> call, long deadlineNanos) {
-    return tryEach(addresses, 0, call)
+    return tryEach(addresses, call, deadlineNanos, null)
         .exceptionallyCompose(failure ->
             AdminCalls.mayTryElsewhere(failure) && hasTimeForARound(deadlineNanos)
                 ? CompletableFuture.completedFuture(addresses)
@@ -150,16 +153,46 @@ public final class AdminRetries {
     return deadlineNanos - ticker.nanos() > deadline.toNanos() / 10;
   }
 
-  private static <T> CompletableFuture<T> tryEach(
-      List<String> addresses, int next, Function<String, CompletableFuture<T>> call) {
-    CompletableFuture<T> attempt = call.apply(addresses.get(next));
-    if (next + 1 == addresses.size()) {
-      return attempt;
-    }
-    return attempt.exceptionallyCompose(failure ->
-        AdminCalls.mayTryElsewhere(failure)
-            ? tryEach(addresses, next + 1, call)
-            : CompletableFuture.failedFuture(failure));
+  /**
+   * Tries one round. If the deadline passes, it reports the longest attempt instead of the last,
+   * whose node may be healthy and just have had too little time.
+   */
+  private <T> CompletableFuture<T> tryEach(
+      List<String> addresses,
+      Function<String, CompletableFuture<T>> call,
+      long deadlineNanos,
+      @Nullable FailedAttempt longestSoFar) {
+    String address = addresses.get(0);
+    long startNanos = ticker.nanos();
+    return call.apply(address)
+        .exceptionallyCompose(failure -> {
+          if (!AdminCalls.mayTryElsewhere(failure)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          long nowNanos = ticker.nanos();
+          Duration duration = Duration.ofNanos(nowNanos - startNanos);
+          FailedAttempt longest =
+              longestSoFar == null || duration.compareTo(longestSoFar.duration()) > 0
+                  ? new FailedAttempt(address, duration, GrpcErrors.fromStatus(failure))
+                  : longestSoFar;
+          if (addresses.size() > 1) {
+            return tryEach(addresses.subList(1, addresses.size()), call, deadlineNanos, longest);
+          }
+          return CompletableFuture.failedFuture(
+              nowNanos - deadlineNanos >= 0 ? timedOut(longest) : failure);
+        });
+  }
+
+  private CapstanException timedOut(FailedAttempt longest) {
+    var error = longest.cause().error();
+    String message =
+        "not served within %d ms: %s failed after %d ms: %s"
+            .formatted(
+                deadline.toMillis(),
+                longest.address(),
+                longest.duration().toMillis(),
+                error.getMessage());
+    return CapstanException.from(error.toBuilder().setMessage(message).build());
   }
 
   /**

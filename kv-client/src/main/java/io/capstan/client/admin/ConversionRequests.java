@@ -36,7 +36,6 @@ public final class ConversionRequests extends ConversionCalls {
   public CompletableFuture<ClusterView> latest() {
     return new KeyspaceRun(survey, limit)
         .attempt(
-            0,
             Failure::retryable,
             (found, address) -> CompletableFuture.completedFuture(found.newest()));
   }
@@ -84,7 +83,6 @@ public final class ConversionRequests extends ConversionCalls {
     var run = new KeyspaceRun(survey, limit);
     AtomicBoolean unknown = new AtomicBoolean();
     return run.attempt(
-            0,
             Failure::retryable,
             (found, address) -> {
               if (!Feature.CONVERSIONS.isIn(found.newest().toProto())) {

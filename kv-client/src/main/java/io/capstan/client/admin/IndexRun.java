@@ -165,7 +165,6 @@ public final class IndexRun {
 
   private CompletableFuture<List<IndexStatus>> list(ListIndexesRequest request) {
     return run.attempt(
-        0,
         Failure::retryable,
         (found, address) ->
             AdminRetries.asRead(survey.calls().listIndexes(address, request, requestLimit()))
@@ -196,7 +195,6 @@ public final class IndexRun {
 
   private CompletableFuture<Keyspace> resolve(String name) {
     return run.attempt(
-        0,
         Failure::retryable,
         (found, address) -> CompletableFuture.completedFuture(keyspace(found.newest(), name)));
   }
@@ -213,7 +211,6 @@ public final class IndexRun {
       String doubt, BiFunction<String, Duration, CompletableFuture<T>> call) {
     AtomicBoolean unknown = new AtomicBoolean();
     return run.attempt(
-            0,
             Failure::retryable,
             (found, address) ->
                 KeyspaceAlterations.repeatable(call.apply(address, requestLimit()), unknown))

@@ -126,7 +126,6 @@ public final class KeyspaceAlterations {
     AtomicBoolean unknown = new AtomicBoolean();
     return attempts
         .attempt(
-            0,
             Failure::retryable,
             (found, address) -> {
               Keyspace existing = found.newest().keyspace(name).orElseThrow(() -> missing(name));

@@ -21,6 +21,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call that ensures, lists or drops keyspaces. Each attempt surveys the cluster and sends only
@@ -45,7 +46,6 @@ public final class KeyspaceRun {
 
   public CompletableFuture<List<Keyspace>> list() {
     return attempt(
-        0,
         Failure::retryable,
         (found, address) ->
             CompletableFuture.completedFuture(
@@ -78,7 +78,6 @@ public final class KeyspaceRun {
       Function<ClusterView, List<KeyspaceDefinition>> definitions) {
     // Some kinds of keyspace are unsupported until every member has started and responds.
     return attempt(
-        0,
         failure -> failure.retryable() || failure == Failure.VERSION_UNSUPPORTED,
         (found, address) -> ensure(definitions, found, address));
   }
@@ -184,7 +183,6 @@ public final class KeyspaceRun {
   /** Never resends a drop of unknown outcome, which could later hit a recreated keyspace. */
   public CompletableFuture<Boolean> drop(String name) {
     return attempt(
-        0,
         failure -> failure.retryable() && failure.definite(),
         (found, address) ->
             found
@@ -252,22 +250,45 @@ public final class KeyspaceRun {
 
   /** Runs a step with a new survey, and with the address of each responding member in turn. */
   <T> CompletableFuture<T> attempt(
-      int number,
       Predicate<Failure> isTransient,
       BiFunction<MetadataSurvey.Result, String, CompletableFuture<T>> step) {
-    return survey
-        .take(left())
+    return attempt(0, null, isTransient, step);
+  }
+
+  /**
+   * Keeps the step's latest failure for the final error, because the last surveys have so little
+   * time that they can fail in a healthy cluster.
+   */
+  private <T> CompletableFuture<T> attempt(
+      int number,
+      @Nullable CapstanException stepFailure,
+      Predicate<Failure> isTransient,
+      BiFunction<MetadataSurvey.Result, String, CompletableFuture<T>> step) {
+    CompletableFuture<MetadataSurvey.Result> surveyed = survey.take(left());
+    return surveyed
         .thenCompose(
             found -> step.apply(found, found.addresses().get(number % found.responses().size())))
         .exceptionallyCompose(thrown -> {
           CapstanException cause = GrpcErrors.fromStatus(thrown);
-          return isTransient.test(cause.failure()) && left().compareTo(ATTEMPT_MIN) > 0
-              ? survey
-                  .timers()
-                  .delay(RETRY_DELAY)
-                  .thenCompose(due -> attempt(number + 1, isTransient, step))
-              : CompletableFuture.failedFuture(cause);
+          if (!isTransient.test(cause.failure())) {
+            return CompletableFuture.failedFuture(cause);
+          }
+          boolean surveyFailed = surveyed.isCompletedExceptionally();
+          if (left().compareTo(ATTEMPT_MIN) > 0) {
+            CapstanException kept = surveyFailed ? stepFailure : cause;
+            return survey
+                .timers()
+                .delay(RETRY_DELAY)
+                .thenCompose(due -> attempt(number + 1, kept, isTransient, step));
+          }
+          return CompletableFuture.failedFuture(
+              surveyFailed && stepFailure != null ? followedBy(stepFailure, cause) : cause);
         });
+  }
+
+  private static CapstanException followedBy(CapstanException first, CapstanException last) {
+    String message = first.error().getMessage() + "; after that, " + last.error().getMessage();
+    return CapstanException.from(first.error().toBuilder().setMessage(message).build());
   }
 
   /** Returns the time left, but enough for a started attempt to finish. */
