@@ -16,6 +16,7 @@ from proxy import Exchange, Proxy, disk_full
 
 import capstan
 from capstan import OutcomeUnknownError
+from capstan._nodes import Nodes
 
 
 @pytest.fixture
@@ -51,6 +52,23 @@ def test_a_refusal_of_every_attempt_is_definite(far, proxy, name):
     proxy.next_writes = [Exchange.refuse, disk_full]
     with refused("DISK_FULL"):
         far.keyspace(name).put("a", "1")
+
+
+def test_a_refusal_is_not_retried_with_hardly_any_time_left(connect, proxy, name, monkeypatch):
+    def refuse_late(exchange):
+        monkeypatch.setattr("capstan._nodes.monotonic", lambda: deadlines[-1] - 0.05)
+        exchange.refuse("OVERLOADED")
+
+    def exchange(self, request, deadline):
+        deadlines.append(deadline)
+        return original(self, request, deadline)
+
+    deadlines, original = [], Nodes.exchange
+    monkeypatch.setattr(Nodes, "exchange", exchange)
+    proxy.next_writes = [refuse_late, disk_full]
+    with refused("OVERLOADED"):
+        connect([proxy.url, proxy.url]).keyspace(name).put("a", "1")
+    assert len(proxy.keys()) == 1
 
 
 def test_a_write_is_not_resent_once_the_cluster_may_have_forgotten_it(far, proxy, name, monkeypatch):

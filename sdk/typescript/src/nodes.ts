@@ -14,6 +14,8 @@ interface Node {
 }
 
 const FIRST_ATTEMPT_MAX_MS = 2000;
+/** A retry with less time would probably time out, which hides the cause and makes a refused write unknown. */
+const RETRY_MIN_MS = 100;
 
 /** The cluster's addresses, and the failover between them. */
 export class Nodes {
@@ -59,6 +61,7 @@ export class Nodes {
       last = { ...reply, failure: summary(failure, node, last?.failure, limit) };
       if ((unknown && request.once) || (failure.misconfigured && ++misconfigured >= count)) break;
       if ((attempt + 1) % count === 0 && !(await deadline.backOff(round + 2, retryAfter(reply)))) break;
+      if (deadline.remaining() < Math.min(RETRY_MIN_MS, (deadline.totalMs - (request.waitMs ?? 0)) / 10)) break;
     }
     return { ...(last ?? { failure: expired(deadline) }), unknown };
   }
@@ -103,7 +106,7 @@ function retryAfter({ failure, headers }: Reply): number {
 
 /** Returns the failure to report. A last attempt that had hardly any time says less than the one before. */
 function summary(failure: Failure, node: Node, before: Failure | undefined, limitMs: number): Failure {
-  if (before && failure.code === "DEADLINE_EXCEEDED" && limitMs < 100) return before;
+  if (before && failure.code === "DEADLINE_EXCEEDED" && limitMs < RETRY_MIN_MS) return before;
   const kept = ["DEADLINE_EXCEEDED", "OVERLOADED", "UNAVAILABLE", "VERSION_UNSUPPORTED"].includes(failure.code);
   const message = `${node.url}: ${kept ? "" : `${failure.code}: `}${failure.message}`;
   return { ...failure, code: kept ? failure.code : "UNAVAILABLE", message };

@@ -32,6 +32,22 @@ test("calls get past nodes that are down, hang or refuse, and stay with the one 
   await assert.rejects(client(down.url).keyspace("strong").put("a", "b", { timeoutMs: 300 }), { name: "RefusedError" });
 });
 
+test("a refusal is not retried with hardly any time left", async (t) => {
+  let [now, writes] = [performance.now(), 0];
+  t.mock.method(performance, "now", () => now);
+  const error = { code: "OVERLOADED", message: "busy", outcome: "refused", retryable: true };
+  const late = client([url, url], {
+    fetch: async (target, init) => {
+      if (init?.method !== "PUT") return fetch(target, init);
+      if (writes++ === 0) now += 59_950;
+      return Response.json({ error }, { status: 503 });
+    },
+  });
+  const signal = AbortSignal.timeout(60_000); // The clock stands still.
+  await assert.rejects(late.keyspace("strong").put(unique(), "a", { signal }), { code: "OVERLOADED" });
+  assert.equal(writes, 1);
+});
+
 test("calls pass over a node of release 4, or name it", async (t) => {
   const old = await FaultyProxy.start(t);
   old.fault = (incoming) => (incoming.url?.includes("key_base64") ? "release 4" : undefined);

@@ -12,6 +12,8 @@ from ._io import Io, NetworkError, Response, backoff
 
 _ATTEMPT_SECONDS_MAX = 2.0
 _ATTEMPT_SECONDS_MIN = 0.005
+# A retry with less time would probably time out, which hides the cause and makes a refused write unknown.
+_RETRY_SECONDS_MIN = 0.1
 # A shard remembers an idempotency key for an hour, after which a retry would be applied again.
 _RESEND_SECONDS_MAX = 55 * 60
 
@@ -149,6 +151,8 @@ class Nodes:
                     break
                 await self.io.sleep(pause)
             now = monotonic()
+            if deadline - now < min(_RETRY_SECONDS_MIN, timeout / 10):
+                break
         if self.closed:
             return Failure("CLIENT_CLOSED", "the client is closed; create a new one", True, False)
         return failure or Failure("UNAVAILABLE", "the timeout passed before the request was sent", True, True)
