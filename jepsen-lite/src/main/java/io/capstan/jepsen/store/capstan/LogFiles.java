@@ -41,7 +41,7 @@ record LogFiles(Path data) implements NodeLogs {
     newestRowLog()
         .flatMap(log -> corrupt(log, intactBytes.getOrDefault(log.toString(), 0L)))
         .ifPresent(corruptions::add);
-    for (Path segment : files(data.resolve("raft"), "log_inprogress_")) {
+    for (Path segment : openRaftSegments()) {
       if (RaftSegment.tear(segment)) {
         corruptions.add("a torn record at the end of " + name(segment));
       }
@@ -84,14 +84,15 @@ record LogFiles(Path data) implements NodeLogs {
     }
   }
 
-  private static List<Path> files(Path directory, String prefix) {
+  private List<Path> openRaftSegments() {
+    Path directory = data.resolve("raft");
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> files = Files.walk(directory)) {
       return files
           .filter(Files::isRegularFile)
-          .filter(file -> String.valueOf(file.getFileName()).startsWith(prefix))
+          .filter(file -> String.valueOf(file.getFileName()).startsWith("log_inprogress_"))
           .sorted()
           .toList();
     } catch (IOException e) {

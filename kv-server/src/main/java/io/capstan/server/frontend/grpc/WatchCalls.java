@@ -187,7 +187,10 @@ final class WatchCalls {
       });
     }
 
-    /** Also sends a heartbeat if one is due, because no page arrives while all readers wait. */
+    /**
+     * Runs a step after a random pause. Sends a heartbeat first if one is due, because no page
+     * arrives while all readers wait.
+     */
     private void afterPauseForMemory(Runnable step) {
       counted.pausedForMemory();
       if (isHeartbeatDue() && answers.isReady()) {

@@ -46,6 +46,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
@@ -364,7 +365,7 @@ class OnlineRecoveryTest {
       cluster.awaitAgreement(0);
       List<String> lost = List.of("n3", "n4", "n5");
       lost.forEach(cluster::stop);
-      Await.until("n2 has corrupt logs", () -> corruptsLogs(cluster.node("n2").directory));
+      Await.until("n2 has corrupt logs", () -> tryCorruptLogs(cluster.node("n2").directory));
 
       assertFails("stop it and name it as lost too", () -> cluster.recover(lost));
 
@@ -375,15 +376,22 @@ class OnlineRecoveryTest {
   }
 
   /** Returns false if the running node has renamed or deleted a file meanwhile. */
-  private static boolean corruptsLogs(Path node) {
+  private static boolean tryCorruptLogs(Path node) {
     try (Stream<Path> files = Files.walk(node)) {
       for (Path segment :
           files.filter(file -> file.toFile().getName().startsWith("log_")).toList()) {
         Files.writeString(segment, "no segment header", StandardOpenOption.WRITE);
       }
       return true;
-    } catch (IOException | UncheckedIOException changing) {
+    } catch (NoSuchFileException vanished) {
       return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (UncheckedIOException e) {
+      if (e.getCause() instanceof NoSuchFileException) {
+        return false;
+      }
+      throw e;
     }
   }
 
