@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 public final class Conversions {
   private static final List<String> MODES = List.of("eventual", "strong");
 
+  /** On a saturated machine, a new kv process can need most of the default to connect. */
+  private static final String TIMEOUT = "30s";
+
   private final CapstanClient client;
   private final String kv;
   private final String file;
@@ -97,7 +100,7 @@ public final class Conversions {
 
   private Traffic filled(String name, int rows) {
     System.err.printf(Locale.ROOT, "loading %,d rows%n", rows);
-    kv("keyspace", "create", name, "--timeout", "30s").join();
+    kv("keyspace", "create", name, "--timeout", TIMEOUT).join();
     Traffic traffic = new Traffic(client.keyspaceAsync(name), rows);
     traffic.fill();
     return traffic;
@@ -107,7 +110,7 @@ public final class Conversions {
     System.err.printf(Locale.ROOT, "converting %,d rows to %s%n", traffic.rows(), mode);
     long startNanos = System.nanoTime();
     CompletableFuture<Double> seconds =
-        kv("keyspace", "convert", traffic.name(), "--mode", mode, "--yes")
+        kv("keyspace", "convert", traffic.name(), "--mode", mode, "--yes", "--timeout", TIMEOUT)
             .thenApply(done -> secondsSince(startNanos));
     Traffic.Result requests = traffic.runUntil(seconds);
     failures += requests.failures();
@@ -120,7 +123,7 @@ public final class Conversions {
   private double exportAndLoad(Traffic traffic, String mode) {
     System.err.println("exporting and loading into " + mode);
     String copy = "loaded-" + mode;
-    kv("keyspace", "create", copy, "--mode", mode).join();
+    kv("keyspace", "create", copy, "--mode", mode, "--timeout", TIMEOUT).join();
     long startNanos = System.nanoTime();
     CompletableFuture<Double> seconds =
         kv("export", file, "-k", traffic.name())

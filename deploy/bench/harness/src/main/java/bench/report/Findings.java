@@ -14,6 +14,7 @@ final class Findings {
   /** A backlog that grows steadily doubles its peak, and one that is bounded keeps it. */
   private static final double PEAK_GROWTH_MAX = 1.5;
 
+  /** The counters are polled, so a peak can read too low. */
   private static final double PEAK_ERROR_SECONDS = 1;
 
   private Findings() {}
@@ -75,7 +76,7 @@ final class Findings {
     boolean grew = late > PEAK_GROWTH_MAX * early + PEAK_ERROR_SECONDS;
     return Stream.of(
         format(
-            "%sIn %s, an expired row waited at most %.1f s in the first half, and %.1f s in the second.",
+            "%sIn %s, expired rows waited up to about %.0f s in the first half, and %.0f s in the second.",
             grew ? "Warning: the backlog grew. " : "", summary.series().describe(), early, late));
   }
 

@@ -61,7 +61,7 @@ class SustainedReportTest {
             line("bursts", 1, 700, 120, ",\"early_backlog_s\":40,\"late_backlog_s\":45"),
             line("behind", 1, 700, 24, ",\"early_backlog_s\":3,\"late_backlog_s\":6"));
 
-    assertContains(report, "\nIn bursts, an expired row waited at most 40.0 s in the first half");
+    assertContains(report, "\nIn bursts, expired rows waited up to about 40 s in the first");
     assertContains(report, "\nWarning: the backlog grew. In behind,");
   }
 
