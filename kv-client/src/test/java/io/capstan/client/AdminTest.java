@@ -26,6 +26,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the admin API against scripted nodes. */
 final class AdminTest {
@@ -194,15 +196,16 @@ final class AdminTest {
     assertEquals("new", done(ensure("new")).get(0).getName());
   }
 
-  @Test
-  void aRefusalIsNotHiddenByASurveyThatFailsLater() throws Exception {
-    nextChangeOfEachNode(Change.refuse(Failure.OVERLOADED));
+  @ParameterizedTest
+  @CsvSource({"OVERLOADED, OVERLOADED", "VERSION_UNSUPPORTED, UNAVAILABLE"})
+  void aRefusalIsNotHiddenByASurveyThatFailsLater(Failure refusal, Failure code) throws Exception {
+    nextChangeOfEachNode(Change.refuse(refusal));
     cluster.isNotDescribedAfterAChange();
     client.connect(Duration.ofMinutes(1));
 
     CapstanException failure = failed(ensure("new", Duration.ofSeconds(5)));
 
-    assertEquals(Failure.OVERLOADED, failure.failure());
+    assertEquals(code, failure.failure());
     assertTrue(failure.getMessage().contains("as scripted; after that, "), failure.getMessage());
   }
 

@@ -288,7 +288,9 @@ public final class KeyspaceRun {
 
   private static CapstanException followedBy(CapstanException first, CapstanException last) {
     String message = first.error().getMessage() + "; after that, " + last.error().getMessage();
-    return CapstanException.from(first.error().toBuilder().setMessage(message).build());
+    // The caller must not take an outage for a permanent refusal.
+    CapstanException kind = first.failure().retryable() ? first : last;
+    return CapstanException.from(kind.error().toBuilder().setMessage(message).build());
   }
 
   /** Returns the time left, but enough for a started attempt to finish. */
