@@ -102,6 +102,35 @@ final class DeadlinesTest {
   }
 
   @Test
+  void aWriteThatGetsNoSessionBlamesItsShard() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.node(node).scriptSessions().always(Behaviour.silent());
+    }
+    // Opening the session takes the longer deadline, so its failure cannot explain the other's.
+    var unused = keyspace.put(bytes("a"), bytes("1"));
+    cluster.node(1).received();
+    CompletionStage<?> write =
+        keyspace
+            .with(RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(1)))
+            .put(bytes("b"), bytes("1"));
+    time.runFor(Duration.ofMillis(1500));
+    CapstanException error = failed(write);
+    assertEquals(Failure.UNAVAILABLE, error.failure());
+    assertTrue(error.getMessage().contains("shard 0 may have no majority"), error.getMessage());
+  }
+
+  @Test
+  void aRequestWithoutAClusterViewSuggestsConnectingFirst() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.node(node).describesAfter(Duration.ofMinutes(5));
+    }
+    try (CapstanClient fresh = cluster.client().deadline(Duration.ofMillis(10)).build()) {
+      String message = failed(fresh.keyspaceAsync("k").get(bytes("a"))).getMessage();
+      assertTrue(message.contains("connect(Duration)"), message);
+    }
+  }
+
+  @Test
   void theDeadlineBoundsAllAttempts() throws Exception {
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));

@@ -1,7 +1,7 @@
 package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +36,7 @@ final class Reason {
     }
   }
 
-  CapstanException known() {
-    return lastCause == null
-        ? CapstanException.of(
-            Failure.UNAVAILABLE,
-            "the deadline passed before the request could be sent; if the client was still connecting, wait for that first with connect(Duration)")
-        : lastCause;
+  Optional<CapstanException> known() {
+    return Optional.ofNullable(lastCause);
   }
 }

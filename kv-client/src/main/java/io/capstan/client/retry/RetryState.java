@@ -1,6 +1,7 @@
 package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
@@ -44,9 +45,22 @@ final class RetryState {
     return recovery.apply(next, refusal);
   }
 
-  /** Returns the most informative of the recent failures. */
+  /** Returns the most informative of the recent failures, or else what the call is waiting for. */
   CapstanException cause() {
-    return reason.known();
+    return reason.known().orElseGet(() -> CapstanException.of(Failure.UNAVAILABLE, whyUnsent()));
+  }
+
+  private String whyUnsent() {
+    if (context.views.current() == null) {
+      return "the client has not connected yet; in Java, wait for that first with connect(Duration)";
+    }
+    OptionalInt shard = route.strongShard();
+    if (write.needsIdentity() && shard.isPresent()) {
+      return "the write got no request id, and was not sent: shard "
+          + shard.getAsInt()
+          + " may have no majority, or be slow to answer this client";
+    }
+    return "the deadline passed before the request could be sent";
   }
 
   /**

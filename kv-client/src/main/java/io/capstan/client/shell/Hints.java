@@ -18,10 +18,16 @@ final class Hints {
       return "see what uses the space: kv admin usage "
           + SizeLimits.keyspaceOf(error).orElse("NAME");
     }
-    return error.failure() == Failure.UNAVAILABLE
-            && TlsFailures.within(String.valueOf(error.getMessage())).isPresent()
-        ? "check --tls-ca, --tls-cert and the host name; the node's log may have the details"
-        : of(error.failure());
+    if (error.failure() == Failure.UNAVAILABLE) {
+      String message = String.valueOf(error.getMessage());
+      if (TlsFailures.within(message).isPresent()) {
+        return "check --tls-ca, --tls-cert and the host name; the node's log may have the details";
+      }
+      if (message.contains("returned the cluster view") && message.contains("Connection refused")) {
+        return "check the address, and that the nodes are running: kv status; to start a cluster on this machine: kv up";
+      }
+    }
+    return of(error.failure());
   }
 
   private static String of(Failure failure) {

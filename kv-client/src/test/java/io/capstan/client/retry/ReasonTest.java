@@ -16,23 +16,23 @@ final class ReasonTest {
   @Test
   void theLatestReplicaErrorOutranksLaterTransportFailures() {
     reason.ended(broken, 0);
-    assertEquals(broken, reason.known());
+    assertEquals(broken, reason.known().orElseThrow());
     reason.explained(behind, 0);
     reason.explained(tooFew, 0);
     reason.ended(broken, 0);
     reason.ended(broken, 1);
-    assertEquals(tooFew, reason.known());
+    assertEquals(tooFew, reason.known().orElseThrow());
   }
 
   @Test
-  void aCallWithoutAnyFailureSuggestsConnectingFirst() {
-    assertTrue(reason.known().toString().contains("connect(Duration)"));
+  void aCallWithoutAnyFailureHasNoCause() {
+    assertTrue(reason.known().isEmpty());
   }
 
   @Test
   void aReplicaErrorFromBeforeTheLastRoundIsDiscarded() {
     reason.explained(behind, 3);
     reason.ended(broken, 5);
-    assertEquals(broken, reason.known());
+    assertEquals(broken, reason.known().orElseThrow());
   }
 }

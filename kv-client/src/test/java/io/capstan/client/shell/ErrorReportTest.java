@@ -58,6 +58,15 @@ class ErrorReportTest {
   }
 
   @Test
+  void aClusterThatRefusesEveryConnectionSuggestsStartingIt() {
+    fail(
+        CapstanException.of(
+            Failure.UNAVAILABLE,
+            "none of [127.0.0.1:7400] returned the cluster view; last error: Connection refused"));
+    assertTrue(terminal.err().contains("kv up"), terminal.err());
+  }
+
+  @Test
   void onlyTheFirstLineOfAMessageIsShown() {
     fail(CapstanException.of(Failure.UNAVAILABLE, "refused\n\tat some.where(Some.java:1)"));
     assertEquals(2, terminal.err().lines().count());
