@@ -131,6 +131,38 @@ final class DeadlinesTest {
   }
 
   @Test
+  void aWriteThatConnectsLateSuggestsConnectingFirst() throws Exception {
+    String message = errorOfAWriteThatConnectsAfter(Duration.ofSeconds(40));
+    assertTrue(message.contains("connect(Duration)"), message);
+    assertFalse(message.contains("majority") || message.contains("cluster view"), message);
+  }
+
+  @Test
+  void aWriteThatConnectsEarlyDoesNotBlameTheConnection() throws Exception {
+    String message = errorOfAWriteThatConnectsAfter(Duration.ofSeconds(1));
+    assertFalse(message.contains("connect(Duration)") || message.contains("cluster view"), message);
+  }
+
+  /** Sends a new client's first write, with a deadline of a minute, to a shard that is silent. */
+  private String errorOfAWriteThatConnectsAfter(Duration delay) throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.node(node).scriptSessions().always(Behaviour.silent()).doesNotDescribe();
+    }
+    ManualTime clock = new ManualTime();
+    try (CapstanClient fresh =
+        cluster.client().deadline(Duration.ofMinutes(1)).ticker(clock).timers(clock).build()) {
+      CompletionStage<?> write = fresh.keyspaceAsync("k").put(bytes("a"), bytes("1"));
+      clock.runFor(delay);
+      cluster.node(1).describesAgain();
+      clock.awaitUnary(fresh.cluster());
+      clock.runUntil(write.toCompletableFuture()::isDone);
+      CapstanException error = failed(write);
+      assertEquals(Failure.UNAVAILABLE, error.failure());
+      return error.getMessage();
+    }
+  }
+
+  @Test
   void theDeadlineBoundsAllAttempts() throws Exception {
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));

@@ -218,6 +218,11 @@ final class Call implements Exchange.Listener {
       backoffEndsEarly = null; // ending another wait early could grant the write a second id
     }
     ClusterView view = context.views.current();
+    if (view == null) {
+      retries().awaitsFirstView();
+    } else if (retries != null) {
+      retries.hasView();
+    }
     Optional<OverdueAttempts.Attempt> late = overdue.ended();
     if (future.isDone()) { // completed by the other call of a hedged get
       end();

@@ -1,6 +1,7 @@
 package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +15,17 @@ final class Reason {
 
   private int rejectedInRound = -2;
 
+  /** The latest rejection by a node that is not the leader, if that node knew of none. */
+  private @Nullable CapstanException leaderless;
+
+  private int leaderlessInRound;
+
   /** Records a rejection, which takes precedence only if it is retried elsewhere or later. */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
+    if (refusal.failure() == Failure.NOT_LEADER) {
+      leaderless = refusal.error().getTryNode().isEmpty() ? refusal : null;
+      leaderlessInRound = round;
+    }
     if (next == RetryRules.Next.ELSEWHERE || next == RetryRules.Next.LATER) {
       explained(refusal, round);
     } else {
@@ -32,8 +42,18 @@ final class Reason {
   /** Records a less informative failure, unless there is a recent rejection. */
   void ended(CapstanException cause, int round) {
     if (round > rejectedInRound + 1) {
-      lastCause = cause;
+      lastCause = withMissingLeader(cause, round);
     }
+  }
+
+  /** Adds that a node recently knew of no leader, which an unreachable node would hide. */
+  private CapstanException withMissingLeader(CapstanException cause, int round) {
+    boolean isUnreachable = cause.failure() == Failure.UNAVAILABLE || !cause.failure().definite();
+    if (leaderless == null || !isUnreachable || round > leaderlessInRound + 1) {
+      return cause;
+    }
+    return CapstanException.of(
+        cause.failure(), cause.error().getMessage() + "; " + leaderless.error().getMessage());
   }
 
   Optional<CapstanException> known() {

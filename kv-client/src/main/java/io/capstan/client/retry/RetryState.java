@@ -10,13 +10,20 @@ import java.util.concurrent.TimeUnit;
  * to report at its deadline. Confined to its call.
  */
 final class RetryState {
+  private static final String CONNECT_FIRST = "in Java, wait for that first with connect(Duration)";
+
   private final CallContext context;
   private final Request request;
   private final WriteState write;
   private final CallRoute route;
   private final Deadline deadline;
   private final RecoveryActions recovery;
-  private final Reason reason = new Reason();
+
+  private Reason reason = new Reason();
+  private boolean connecting;
+
+  /** Whether the client's first cluster view took at least half of this call's time. */
+  private boolean connectedLate;
 
   private int rounds;
   private int probes;
@@ -30,6 +37,20 @@ final class RetryState {
     this.route = route;
     this.deadline = deadline;
     this.recovery = new RecoveryActions(write, route);
+  }
+
+  /** Records that the call waits for the client's first cluster view. */
+  void awaitsFirstView() {
+    connecting = true;
+  }
+
+  /** Records that the client has a view, so that earlier failures to get one explain nothing. */
+  void hasView() {
+    if (connecting) {
+      connecting = false;
+      connectedLate = deadline.isHalfSpentSince(deadline.startNanos());
+      reason = new Reason();
+    }
   }
 
   /** Records an attempt without a response, or a failed prerequisite. */
@@ -47,12 +68,19 @@ final class RetryState {
 
   /** Returns the most informative of the recent failures, or else what the call is waiting for. */
   CapstanException cause() {
+    if (connectedLate) {
+      String late = "the client needed most of that time to connect; " + CONNECT_FIRST;
+      return reason
+          .known()
+          .map(last -> CapstanException.of(last.failure(), last.error().getMessage() + "; " + late))
+          .orElseGet(() -> CapstanException.of(Failure.UNAVAILABLE, late));
+    }
     return reason.known().orElseGet(() -> CapstanException.of(Failure.UNAVAILABLE, whyUnsent()));
   }
 
   private String whyUnsent() {
     if (context.views.current() == null) {
-      return "the client has not connected yet; in Java, wait for that first with connect(Duration)";
+      return "the client has not connected yet; " + CONNECT_FIRST;
     }
     OptionalInt shard = route.strongShard();
     if (write.needsIdentity() && shard.isPresent()) {

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 
 /**
  * The errors of a round in which no address returned the cluster view. An address that is merely
- * down must not hide the mistake that another one has revealed.
+ * down must not hide what another one has revealed.
  *
  * @param errors the error of each address
  */
@@ -38,16 +38,36 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
         .orElseGet(() ->
             CapstanException.of(
                 Failure.UNAVAILABLE,
-                "none of %s returned the cluster view; last error: %s%s%s"
-                    .formatted(addresses, explained(last), earlierMistake(last), proxy())));
+                "none of %s %s; last error: %s%s%s"
+                    .formatted(addresses, missing(), explained(last), earlier(last), proxy())));
   }
 
-  private String earlierMistake(int last) {
-    return IntStream.range(0, revealsMistake(last) ? 0 : last)
-        .filter(this::revealsMistake)
-        .mapToObj(index -> "; " + addresses.get(index) + ": " + explained(index))
-        .findFirst()
-        .orElse("");
+  private String missing() {
+    return IntStream.range(0, errors.size()).allMatch(this::isDown)
+        ? "accepted a connection"
+        : "returned the cluster view";
+  }
+
+  /** Describes the first of the most informative errors, unless the last one says as much. */
+  private String earlier(int last) {
+    int best = last;
+    for (int index = 0; index < last; index++) {
+      if (rank(index) > rank(best)) {
+        best = index;
+      }
+    }
+    return best == last ? "" : "; " + addresses.get(best) + ": " + explained(best);
+  }
+
+  private int rank(int index) {
+    if (revealsMistake(index)) {
+      return 2;
+    }
+    return isDown(index) ? 0 : 1;
+  }
+
+  private boolean isDown(int index) {
+    return message(index).contains("Connection refused");
   }
 
   private boolean revealsMistake(int index) {

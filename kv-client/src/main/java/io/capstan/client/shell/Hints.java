@@ -23,7 +23,7 @@ final class Hints {
       if (TlsFailures.within(message).isPresent()) {
         return "check --tls-ca, --tls-cert and the host name; the node's log may have the details";
       }
-      if (message.contains("returned the cluster view") && message.contains("Connection refused")) {
+      if (message.contains("] accepted a connection; ")) {
         return "check the address, and that the nodes are running: kv status; to start a cluster on this machine: kv up";
       }
     }

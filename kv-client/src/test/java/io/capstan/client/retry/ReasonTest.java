@@ -11,6 +11,8 @@ final class ReasonTest {
   private final CapstanException tooFew = CapstanException.of(Failure.UNAVAILABLE, "1 of 2");
   private final CapstanException behind = CapstanException.of(Failure.NOT_CAUGHT_UP, "behind");
   private final CapstanException broken = CapstanException.of(Failure.OUTCOME_UNKNOWN, "broken");
+  private final CapstanException leaderless =
+      CapstanException.of(Failure.NOT_LEADER, "no leader is known");
   private final Reason reason = new Reason();
 
   @Test
@@ -22,6 +24,27 @@ final class ReasonTest {
     reason.ended(broken, 0);
     reason.ended(broken, 1);
     assertEquals(tooFew, reason.known().orElseThrow());
+  }
+
+  @Test
+  void anUnreachableNodeDoesNotHideThatTheOthersHaveNoLeader() {
+    reason.refused(leaderless, RetryRules.Next.HINTED, 0);
+    reason.ended(broken, 0);
+    CapstanException cause = reason.known().orElseThrow();
+    assertEquals(broken.failure(), cause.failure());
+    assertEquals(broken.getMessage() + "; no leader is known", cause.getMessage());
+  }
+
+  @Test
+  void aMissingLeaderIsNotReportedOnceItIsOutdated() {
+    reason.refused(leaderless, RetryRules.Next.HINTED, 0);
+    reason.ended(broken, 2);
+    assertEquals(broken, reason.known().orElseThrow());
+    reason.refused(leaderless, RetryRules.Next.HINTED, 2);
+    assertEquals(leaderless, reason.known().orElseThrow());
+    reason.refused(leaderless.withTryNode("n2"), RetryRules.Next.HINTED, 2);
+    reason.ended(broken, 2);
+    assertEquals(broken, reason.known().orElseThrow());
   }
 
   @Test

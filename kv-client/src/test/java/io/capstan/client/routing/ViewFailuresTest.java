@@ -42,6 +42,12 @@ class ViewFailuresTest {
   }
 
   @Test
+  void aSeedThatIsDownDoesNotHideThatAnotherIsRunning() {
+    String starting = errorWith(Failure.UNAVAILABLE, "no shards yet").toString();
+    assertTrue(starting.contains(UP + ": UNAVAILABLE: no shards yet"), starting);
+  }
+
+  @Test
   void aProxyOfTheJvmIsNamed() {
     assertFalse(errorWith(Failure.UNAVAILABLE, "403").toString().contains("proxy"));
     System.setProperty("https.proxyHost", "127.0.0.1");

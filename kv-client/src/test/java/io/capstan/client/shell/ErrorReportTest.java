@@ -2,19 +2,25 @@ package io.capstan.client.shell;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.routing.ClusterViews;
+import io.capstan.client.routing.Locality;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.OptionSpec;
@@ -59,11 +65,29 @@ class ErrorReportTest {
 
   @Test
   void aClusterThatRefusesEveryConnectionSuggestsStartingIt() {
-    fail(
-        CapstanException.of(
-            Failure.UNAVAILABLE,
-            "none of [127.0.0.1:7400] returned the cluster view; last error: Connection refused"));
+    fail(errorOfTwoSeeds("Connection refused", "Connection refused"));
     assertTrue(terminal.err().contains("kv up"), terminal.err());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"timed out", "Method not found", "Network closed for unknown reason"})
+  void oneRefusedConnectionDoesNotSuggestStartingACluster(String otherError) {
+    fail(errorOfTwoSeeds(otherError, "Connection refused"));
+    fail(errorOfTwoSeeds("Connection refused", otherError));
+    assertFalse(terminal.err().contains("kv up"), terminal.err());
+  }
+
+  private static RuntimeException errorOfTwoSeeds(String first, String second) {
+    var views =
+        new ClusterViews(
+            List.of("a.test:7400", "b.test:7400"),
+            new Locality(""),
+            address ->
+                CompletableFuture.failedFuture(
+                    CapstanException.of(
+                        Failure.UNAVAILABLE, address.startsWith("a") ? first : second)),
+            view -> {});
+    return assertThrows(CompletionException.class, views.refresh()::join);
   }
 
   @Test
