@@ -38,6 +38,7 @@ final class Tour implements AutoCloseable {
   private final boolean cutting;
   private final Ticker ticker = Ticker.system();
   private final String leader;
+  private final LeaderChanges leaders;
   private final NavigableSet<String> others;
   private final Side minority;
   private final Side majority;
@@ -51,6 +52,7 @@ final class Tour implements AutoCloseable {
     this.narrator = narrator;
     this.cutting = cutting;
     this.leader = cluster.awaitLeader();
+    this.leaders = new LeaderChanges(leader);
     this.others = cluster.othersThan(leader);
     this.minority = new Side(leader, others, MINORITY_ACCOUNT, cluster.clientBeside(leader));
     this.majority =
@@ -103,6 +105,7 @@ final class Tour implements AutoCloseable {
     narrator.saw(minorityPut);
     ask(minority, Stage.CUT_OFF, q -> isForBothSides(q) && q.isPut());
     narrator.saw(get(successor));
+    var unused = get(successor).receipt().flatMap(leaders::after); // the next line reports it
     narrator.saw(ClusterObservation.successor(leader, get(successor)));
     ask(majority, Stage.OTHERS, Tour::isForBothSides);
     // The isolated side reads last, so that its gets follow the other side's acknowledged puts.
@@ -125,7 +128,7 @@ final class Tour implements AutoCloseable {
     CompletionStage<RequestObservation> back =
         minority.ask(Stage.HEALED, DemoRequest.STRONG_GET_STRONG, SERVICE_MAX);
     narrator.saw(healing(healNanos));
-    narrator.saw(get(back));
+    tell(get(back));
     RequestObservation minorityPut =
         narrator.summary().last(Stage.CUT_OFF, DemoRequest.STRONG_PUT).orElseThrow();
     narrator.saw(ClusterObservation.fate(minorityPut, get(minority.ownRow(SERVED))));
@@ -139,9 +142,14 @@ final class Tour implements AutoCloseable {
     for (DemoRequest request : DemoRequest.values()) {
       if (chosen.test(request)) {
         Duration deadline = stage.serves(request) ? SERVED : NOT_SERVED;
-        narrator.saw(get(side.ask(stage, request, deadline)));
+        tell(get(side.ask(stage, request, deadline)));
       }
     }
+  }
+
+  private void tell(RequestObservation seen) {
+    seen.receipt().flatMap(leaders::after).ifPresent(change -> narrator.note("  > " + change));
+    narrator.saw(seen);
   }
 
   /** Returns true for the requests that each side makes after its STRONG put. */
