@@ -21,6 +21,11 @@ final class FinalFailures {
     };
   }
 
+  /** Returns whether another call has reached its deadline, and so has chosen its own cause. */
+  static boolean isTimeoutOfPrerequisite(CapstanException cause) {
+    return PREREQUISITE_TIMEOUT.matcher(String.valueOf(cause.getMessage())).find();
+  }
+
   /** Returns the error for a call that reached its deadline because of {@code reason}. */
   static CapstanException deadlineExceeded(
       CapstanException reason, long deadlineMillis, int attempts) {

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Confined to its call.
  */
 final class Reason {
+  /** The end of a follower's rejection. A stalled leader also suggests no node to try instead. */
+  private static final String NO_LEADER = "no leader is known";
+
   private @Nullable CapstanException lastCause;
 
   private int rejectedInRound = -2;
@@ -23,7 +26,7 @@ final class Reason {
   /** Records a rejection, which takes precedence only if it is retried elsewhere or later. */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
     if (refusal.failure() == Failure.NOT_LEADER) {
-      leaderless = refusal.error().getTryNode().isEmpty() ? refusal : null;
+      leaderless = refusal.error().getMessage().endsWith(NO_LEADER) ? refusal : null;
       leaderlessInRound = round;
     }
     if (next == RetryRules.Next.ELSEWHERE || next == RetryRules.Next.LATER) {
@@ -49,11 +52,14 @@ final class Reason {
   /** Adds that a node recently knew of no leader, which an unreachable node would hide. */
   private CapstanException withMissingLeader(CapstanException cause, int round) {
     boolean isUnreachable = cause.failure() == Failure.UNAVAILABLE || !cause.failure().definite();
-    if (leaderless == null || !isUnreachable || round > leaderlessInRound + 1) {
+    if (leaderless == null
+        || !isUnreachable
+        || round > leaderlessInRound + 1
+        || FinalFailures.isTimeoutOfPrerequisite(cause)) {
       return cause;
     }
     return CapstanException.of(
-        cause.failure(), cause.error().getMessage() + "; " + leaderless.error().getMessage());
+        cause.failure(), leaderless.error().getMessage() + "; " + cause.error().getMessage());
   }
 
   Optional<CapstanException> known() {

@@ -22,7 +22,7 @@ final class RetryState {
   private Reason reason = new Reason();
   private boolean connecting;
 
-  /** Whether the client's first cluster view took at least half of this call's time. */
+  /** Whether this call waited at least half of its time for the client's first cluster view. */
   private boolean connectedLate;
 
   private int rounds;
@@ -69,7 +69,7 @@ final class RetryState {
   /** Returns the most informative of the recent failures, or else what the call is waiting for. */
   CapstanException cause() {
     if (connectedLate) {
-      String late = "the client needed most of that time to connect; " + CONNECT_FIRST;
+      String late = "the request spent most of that time waiting to connect; " + CONNECT_FIRST;
       return reason
           .known()
           .map(last -> CapstanException.of(last.failure(), last.error().getMessage() + "; " + late))

@@ -19,6 +19,10 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
   private static final List<String> OTHER_SERVICES =
       List.of("not SETTINGS", "Method not found", "HTTP status code");
 
+  /** Error texts that indicate that no connection was made. */
+  private static final List<String> UNREACHABLE =
+      List.of("Connection refused", "No route to host", "unknown host");
+
   /** The gRPC error text when a node closes a connection that lacks the required TLS. */
   private static final String CLOSED = "Network closed for unknown reason";
 
@@ -43,7 +47,7 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
   }
 
   private String missing() {
-    return IntStream.range(0, errors.size()).allMatch(this::isDown)
+    return IntStream.range(0, errors.size()).allMatch(this::isUnreachable)
         ? "accepted a connection"
         : "returned the cluster view";
   }
@@ -63,11 +67,12 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
     if (revealsMistake(index)) {
       return 2;
     }
-    return isDown(index) ? 0 : 1;
+    boolean isSilent = errors.get(index).failure() == Failure.DEADLINE_EXCEEDED;
+    return isSilent || isUnreachable(index) ? 0 : 1;
   }
 
-  private boolean isDown(int index) {
-    return message(index).contains("Connection refused");
+  private boolean isUnreachable(int index) {
+    return UNREACHABLE.stream().anyMatch(message(index)::contains);
   }
 
   private boolean revealsMistake(int index) {
@@ -80,8 +85,10 @@ record ViewFailures(List<String> addresses, List<CapstanException> errors) {
   }
 
   private String message(int index) {
-    // Fetching the view has no side effects, so its outcome is never unknown.
-    return String.valueOf(errors.get(index).getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
+    // Fetching the view has no side effects, so its outcome is never unknown: the round is
+    // UNAVAILABLE.
+    return String.valueOf(errors.get(index).getMessage())
+        .replaceFirst("^(OUTCOME_UNKNOWN|UNAVAILABLE): ", "");
   }
 
   private static String explanation(String message) {

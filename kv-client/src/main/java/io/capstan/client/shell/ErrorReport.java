@@ -92,6 +92,11 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   }
 
   private static String optionHint(ParameterException e) {
+    if (e instanceof UnmatchedArgumentException unmatched
+        && e.getCommandLine().getParent() == null
+        && unmatched.getUnmatched().contains("--version")) {
+      return "use: kv version";
+    }
     boolean needsConversion =
         e instanceof UnmatchedArgumentException unmatched
             && e.getCommandLine().getCommandSpec().qualifiedName().endsWith("keyspace alter")

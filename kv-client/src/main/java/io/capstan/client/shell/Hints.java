@@ -26,6 +26,9 @@ final class Hints {
       if (message.contains("] accepted a connection; ")) {
         return "check the address, and that the nodes are running: kv status; to start a cluster on this machine: kv up";
       }
+      if (message.contains("the cluster view within") || message.contains("connect(Duration)")) {
+        return "connecting took too long: raise --timeout, or check the address and the nodes: kv status";
+      }
     }
     return of(error.failure());
   }

@@ -32,7 +32,22 @@ final class ReasonTest {
     reason.ended(broken, 0);
     CapstanException cause = reason.known().orElseThrow();
     assertEquals(broken.failure(), cause.failure());
-    assertEquals(broken.getMessage() + "; no leader is known", cause.getMessage());
+    assertEquals("no leader is known; broken", cause.error().getMessage());
+  }
+
+  @Test
+  void aStalledLeaderIsNotAMissingLeader() {
+    reason.refused(CapstanException.of(Failure.NOT_LEADER, "stalled"), RetryRules.Next.HINTED, 0);
+    reason.ended(broken, 0);
+    assertEquals(broken, reason.known().orElseThrow());
+  }
+
+  @Test
+  void aPrerequisiteThatTimedOutKeepsItsOwnCause() {
+    CapstanException opening = FinalFailures.deadlineExceeded(leaderless, 100, 3);
+    reason.refused(leaderless, RetryRules.Next.HINTED, 0);
+    reason.ended(opening, 0);
+    assertEquals(opening, reason.known().orElseThrow());
   }
 
   @Test
@@ -42,7 +57,8 @@ final class ReasonTest {
     assertEquals(broken, reason.known().orElseThrow());
     reason.refused(leaderless, RetryRules.Next.HINTED, 2);
     assertEquals(leaderless, reason.known().orElseThrow());
-    reason.refused(leaderless.withTryNode("n2"), RetryRules.Next.HINTED, 2);
+    reason.refused(
+        CapstanException.of(Failure.NOT_LEADER, "the leader is n2"), RetryRules.Next.HINTED, 2);
     reason.ended(broken, 2);
     assertEquals(broken, reason.known().orElseThrow());
   }

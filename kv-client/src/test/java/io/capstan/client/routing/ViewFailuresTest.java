@@ -44,7 +44,16 @@ class ViewFailuresTest {
   @Test
   void aSeedThatIsDownDoesNotHideThatAnotherIsRunning() {
     String starting = errorWith(Failure.UNAVAILABLE, "no shards yet").toString();
-    assertTrue(starting.contains(UP + ": UNAVAILABLE: no shards yet"), starting);
+    assertTrue(starting.contains(UP + ": no shards yet"), starting);
+    for (CapstanException down :
+        List.of(
+            CapstanException.of(Failure.DEADLINE_EXCEEDED, "no answer in time"),
+            CapstanException.of(Failure.UNAVAILABLE, "No route to host"),
+            CapstanException.of(Failure.UNAVAILABLE, "unknown host down.test"))) {
+      var errors = List.of(CapstanException.of(Failure.UNAVAILABLE, "no shards yet"), down);
+      String error = new ViewFailures(List.of(UP, DOWN), errors).summary(false).toString();
+      assertTrue(error.contains(UP + ": no shards yet"), error);
+    }
   }
 
   @Test

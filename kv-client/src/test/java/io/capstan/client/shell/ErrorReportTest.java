@@ -77,6 +77,12 @@ class ErrorReportTest {
     assertFalse(terminal.err().contains("kv up"), terminal.err());
   }
 
+  @Test
+  void aTimeoutWhileConnectingSuggestsALongerOneFirst() {
+    fail(CapstanException.of(Failure.UNAVAILABLE, "no node returned the cluster view within 5 ms"));
+    assertTrue(terminal.err().contains("took too long: raise --timeout"), terminal.err());
+  }
+
   private static RuntimeException errorOfTwoSeeds(String first, String second) {
     var views =
         new ClusterViews(

@@ -92,6 +92,13 @@ class KvTest {
   }
 
   @Test
+  void theUsualOptionForTheVersionLeadsToItsCommand() {
+    var terminal = CapturedTerminal.piped();
+    assertEquals(2, terminal.kv("--version"));
+    assertTrue(terminal.err().contains("use: kv version"), terminal.err());
+  }
+
+  @Test
   void aCommandWithoutACloseMatchGetsNoSuggestion() {
     var terminal = CapturedTerminal.piped();
     assertEquals(2, terminal.kv("keyspace", "frobnicate"));
