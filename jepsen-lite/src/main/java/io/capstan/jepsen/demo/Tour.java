@@ -148,7 +148,11 @@ final class Tour implements AutoCloseable {
   }
 
   private void tell(RequestObservation seen) {
-    seen.receipt().flatMap(leaders::after).ifPresent(change -> narrator.note("  > " + change));
+    String preference = String.join(", then ", cluster.layout().regions());
+    seen.receipt()
+        .flatMap(leaders::after)
+        .ifPresent(change ->
+            narrator.note("  > " + change + " The preferred regions are " + preference + "."));
     narrator.saw(seen);
   }
 

@@ -14,7 +14,7 @@ record TradeOffTable(Summary summary) {
     List<String> lines = new ArrayList<>();
     for (Placement placement : summary.all(Placement.class).toList()) {
       lines.add(
-          "The client is in %s and the leader in %s, a round trip of %s away."
+          "The latencies were measured from %s with the leader in %s, a round trip of %s away."
               .formatted(
                   placement.clientRegion(),
                   placement.leaderRegion(),

@@ -47,7 +47,8 @@ class DemoIT {
     run.has(".* have healed: a canary arrived on each within .*s");
     run.has("the put of bob=\\$200 from eu, which ended as .*: the row is '.*'");
     run.has("the replicas on all nodes are equal .*s after the partition healed .*");
-    run.has("The client is in us and the leader in eu, a round trip of 70 ms away.");
+    run.has(
+        "The latencies were measured from us with the leader in eu, a round trip of 70 ms away.");
     run.has("accounts \\(STRONG mode\\) +RTT 70 ms +RTT 70 ms +RTT 180 ms");
     run.has("get at level STRONG( +[\\d.]+ m?s = [1-9][\\d.]+.*){3}");
     run.has("put at LOCAL_MAJORITY +[\\d.]+ m?s +- +in its region +ok +ok");
