@@ -67,7 +67,7 @@ public final class ShardState {
   private boolean format2;
   // The same for the records of transactions, and release 3.
   private boolean format3;
-  // The same for locks, and release 4.
+  // The same for locks and touches, and release 4.
   private boolean format4;
   private long entryIndex;
   // The commands of the entry being applied whose files have met a lock.
@@ -530,8 +530,12 @@ public final class ShardState {
     if (refusal != null) {
       return refusal;
     }
+    if (touchedBytes >= TOUCHED_BYTES_MAX && isLimitedTouch(command)) {
+      return Outcomes.refused(
+          Failure.OVERLOADED, "too many large rows are being touched at once; try again");
+    }
     if (command.hasHistory()) {
-      return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
+      return writeHistory(command, at, rows);
     }
     if (command.hasDeleteRange()) {
       return deleteRange(command, at, rows);
@@ -541,11 +545,23 @@ public final class ShardState {
         : writeOne(command.getWrite(), keyspace, at, rows);
   }
 
-  private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, MutableRows rows) {
-    if (write.hasTouch() && format3 && touchedBytes >= TOUCHED_BYTES_MAX) {
-      return Outcomes.refused(
-          Failure.OVERLOADED, "too many large rows are being touched at once; try again");
+  /** Release 3 limits no touches, and release 4 only those in keyspaces without history. */
+  private boolean isLimitedTouch(Command command) {
+    return command.hasHistory()
+        ? format4 && command.getHistory().getWrite().hasTouch()
+        : format3 && command.getWrite().hasTouch();
+  }
+
+  private WriteOutcome writeHistory(Command command, LogVersion at, MutableRows rows) {
+    int keyspace = command.getKeyspaceIncarnation();
+    if (isLimitedTouch(command)) { // each revision has its own copy of the value
+      Row current = rows.get(keyspace, command.getHistory().getWrite().getKey());
+      touchedBytes += current == null ? 0 : current.payload().size();
     }
+    return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
+  }
+
+  private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, MutableRows rows) {
     Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
     if (write.hasTouch() && current != null && isCopiedByTouch(keyspace, current, at)) {
       touchedBytes += current.payload().size();

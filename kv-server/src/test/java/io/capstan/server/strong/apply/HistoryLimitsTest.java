@@ -11,8 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryCommand;
+import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Timers;
@@ -24,6 +26,7 @@ import io.capstan.v1.Retention;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,39 @@ class HistoryLimitsTest {
 
   private final HistoryReplica history =
       new HistoryReplica(Retention.newBuilder().setMillis(60_000).build());
+
+  @Test
+  void anEntryRefusesTouchesBeyondItsBudgetAndTheirRetriesApply() {
+    ShardEntry entry = twentyTouchesOfALargeRow().setSharesExpiringChecks(true).build();
+    long revision = history.head().getRevision();
+
+    assertEquals(4, overloaded(history.replica.apply(entry)));
+    assertEquals(revision + 16, history.head().getRevision());
+    assertTrue(history.replica.apply(entry).stream().allMatch(WriteOutcome::getApplied));
+    assertEquals(revision + 20, history.head().getRevision());
+  }
+
+  @Test
+  void anEntryThatRelease4CanApplyHasNoBudgetForTouches() {
+    ShardEntry entry = twentyTouchesOfALargeRow().setRepeatsExpiry(true).build();
+    assertEquals(0, overloaded(history.replica.apply(entry)));
+  }
+
+  private ShardEntry.Builder twentyTouchesOfALargeRow() {
+    var put = Commands.put("a", "x".repeat(Limits.VALUE_BYTES_MAX));
+    history.apply(history.command(HistoryCommand.newBuilder().setWrite(put)));
+    Command touch = history.command(HistoryCommand.newBuilder().setWrite(Commands.touch("a", 0)));
+    long session = history.replica.openSession();
+    Command[] touches =
+        IntStream.rangeClosed(1, 20)
+            .mapToObj(sequence -> Commands.by(session, sequence, 1, touch))
+            .toArray(Command[]::new);
+    return Commands.entry(history.nowMillis, touches).toBuilder();
+  }
+
+  private static long overloaded(List<WriteOutcome> outcomes) {
+    return outcomes.stream().filter(each -> each.getError() == Failure.OVERLOADED.proto()).count();
+  }
 
   @Test
   void oldRevisionsAreRefusedAndLeaveNothingInTheStore() {

@@ -1,0 +1,34 @@
+package io.capstan.etcd.extreme;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Bursts of small requests that each copy a large row, against a node with a small heap. */
+@Tag("slow")
+@Tag("extreme")
+class TouchBurstTest {
+  @Test
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void theNodeSurvivesManyTouchesOfALargeRow(@TempDir Path directory) throws Exception {
+    try (var node = new SmallNode(directory)) {
+      node.fill();
+      for (String keyspace : List.of("strong", "history")) {
+        String target =
+            "/v1/keyspaces/%s/touch/%s?forever=true".formatted(keyspace, SmallNode.key(0));
+        String request = ExtremeHttp.request("POST", target, "", "");
+        Set<String> problems = RawClient.send(node.adminPort, request, 300, false);
+        assertEquals(List.of(), node.memoryErrors(), keyspace);
+        assertEquals(Set.of(), problems, keyspace);
+        node.putSmall();
+      }
+    }
+  }
+}
