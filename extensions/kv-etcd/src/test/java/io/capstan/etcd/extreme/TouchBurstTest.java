@@ -1,7 +1,13 @@
 package io.capstan.etcd.extreme;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import com.google.protobuf.ByteString;
+import io.capstan.v1.GetRequest;
+import io.capstan.v1.KeyValueGrpc;
+import io.capstan.v1.Level;
+import io.grpc.ManagedChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -24,11 +30,24 @@ class TouchBurstTest {
         String target =
             "/v1/keyspaces/%s/touch/%s?forever=true".formatted(keyspace, SmallNode.key(0));
         String request = ExtremeHttp.request("POST", target, "", "");
+        ByteString before = version(node, keyspace);
         Set<String> problems = RawClient.send(node.adminPort, request, 300, false);
         assertEquals(List.of(), node.memoryErrors(), keyspace);
         assertEquals(Set.of(), problems, keyspace);
-        node.putSmall();
+        assertNotEquals(before, version(node, keyspace), "no touch was applied in " + keyspace);
       }
+    }
+  }
+
+  private static ByteString version(SmallNode node, String keyspace) {
+    var request = GetRequest.newBuilder();
+    request.getHeaderBuilder().setKeyspace(keyspace).setLevel(Level.LEVEL_STRONG);
+    request.getGetBuilder().setKey(ByteString.copyFromUtf8(SmallNode.key(0)));
+    ManagedChannel channel = SmallNode.connect(node.dataPort);
+    try {
+      return KeyValueGrpc.newBlockingStub(channel).get(request.build()).getResult().getVersion();
+    } finally {
+      channel.shutdownNow();
     }
   }
 }
