@@ -1,5 +1,8 @@
 package io.capstan.jepsen.run;
 
+import static com.google.common.collect.Comparators.min;
+
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +34,9 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
 
   /** The maximum number of repetitions of the last fault. */
   private static final int REPEATS_MAX = 3;
+
+  /** The time without faults that suffices to judge liveness, also with pauses between requests. */
+  private static final Duration QUIET_END = Liveness.BOUND.multipliedBy(3).dividedBy(2);
 
   /**
    * Returns the plan at its own rate: unchanged if twice its length serves enough requests, and
@@ -86,7 +92,8 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
 
   /**
    * Appends a repetition of the last fault to the running plan, if a lane has served too few
-   * requests under faults and the remaining repetitions can make up the difference.
+   * requests under faults and the remaining repetitions can make up the difference. Otherwise,
+   * extends the plan if its faults have used up the time in which liveness was to be judged.
    *
    * @param now the time since the first request
    * @param served the fewest requests that a lane has served under faults
@@ -102,11 +109,27 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
     if (lacking <= 0
         || gained * repeatsLeft < lacking
         || end.compareTo(limit(running.ratePerLane())) > 0) {
-      return running;
+      return withQuietEnd(running, now);
     }
     steps.add(new Plan.Step(last.fault(), at, last.length(), last.on()));
-    Duration length = end.compareTo(running.length()) > 0 ? end : running.length();
-    return running.with(steps).stretched(running.ratePerLane(), length, 1);
+    return lastingUntil(running.with(steps), end);
+  }
+
+  /** Keeps the time after the last fault long enough to judge liveness, if it was planned so. */
+  private Plan withQuietEnd(Plan running, Duration healed) {
+    Plan.Step last = plan.steps().get(plan.steps().size() - 1);
+    Duration planned = plan.length().minus(last.at()).minus(last.length());
+    if (planned.compareTo(Liveness.BOUND) <= 0) {
+      return running;
+    }
+    Duration end = healed.plus(min(planned, QUIET_END));
+    return lastingUntil(running, min(end, limit(running.ratePerLane())));
+  }
+
+  private static Plan lastingUntil(Plan running, Duration end) {
+    return end.compareTo(running.length()) > 0
+        ? running.stretched(running.ratePerLane(), end, 1)
+        : running;
   }
 
   /** Returns the factor by which faults must be stretched to overlap with enough requests. */

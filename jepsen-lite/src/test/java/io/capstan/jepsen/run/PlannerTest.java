@@ -92,6 +92,38 @@ class PlannerTest {
     assertEquals(plan, planner.afterLastFault(plan, ofSeconds(140), 199, 50));
   }
 
+  /** Returns the planner of a run whose only fault is planned from 4 s to 12 s. */
+  private static Planner oneFault(int seconds) {
+    Planner planner = planner(60, seconds);
+    Plan.Step fault = new Plan.Step("split-kill", ofSeconds(4), ofSeconds(8), List.of());
+    return new Planner(planner.plan().with(List.of(fault)), LANES, planner.enough());
+  }
+
+  private static Duration lengthIfHealedAt(Planner planner, int second) {
+    return planner.afterLastFault(planner.plan(), ofSeconds(second), 200, 200).length();
+  }
+
+  @Test
+  void aFaultThatHealsLateLeavesEnoughTimeToJudgeLiveness() {
+    assertEquals(ofSeconds(38), lengthIfHealedAt(oneFault(38), 20));
+    assertEquals(ofSeconds(43), lengthIfHealedAt(oneFault(38), 28));
+    assertEquals(ofSeconds(40), lengthIfHealedAt(oneFault(24), 28));
+    assertEquals(ofMinutes(10), lengthIfHealedAt(oneFault(38), 595));
+  }
+
+  @Test
+  void aRepeatedFaultLeavesEnoughTimeToJudgeLiveness() {
+    Planner planner = oneFault(38);
+    Plan repeated = planner.afterLastFault(planner.plan(), ofSeconds(25), 150, 150);
+    assertEquals(2, repeated.steps().size());
+    assertEquals(ofSeconds(55), planner.afterLastFault(repeated, ofSeconds(40), 300, 150).length());
+  }
+
+  @Test
+  void anEndThatWasTooShortToJudgeIsNotExtended() {
+    assertEquals(ofSeconds(22), lengthIfHealedAt(oneFault(22), 20));
+  }
+
   @Test
   void aLaneIsWaitedForOnlyWhileItCanCatchUp() {
     Planner planner = planner(150, 30);
