@@ -27,6 +27,9 @@ public final class NoiseMonitor implements AutoCloseable {
   /** The steal at which a second counts as a stall. */
   private static final int STEAL_PERCENT_MIN = 50;
 
+  /** The lag at which a request, which crosses the proxies several times, risks its timeout. */
+  private static final Duration OVERLOAD_LAG = Duration.ofMillis(20);
+
   private final Ticker ticker;
   private final LongFunction<CpuCounters> counters;
   private final CpuCounters first;
@@ -39,6 +42,7 @@ public final class NoiseMonitor implements AutoCloseable {
   private long beatNanos;
   private @Nullable Executor proxyLoop;
   private @Nullable Probe probe;
+  private long lastProxyLagNanos;
 
   /** A task for the proxies' event loop. It takes no lock, so that it cannot delay the loop. */
   private final class Probe implements Runnable {
@@ -78,6 +82,12 @@ public final class NoiseMonitor implements AutoCloseable {
     proxyLoop = loop;
   }
 
+  /** Returns true while tasks wait so long for the proxies' event loop that links are slow. */
+  public synchronized boolean areProxiesOverloaded() {
+    long pending = probe == null ? 0 : probe.ranNanos.orElse(ticker.nanos()) - probe.sentNanos;
+    return Math.max(pending, lastProxyLagNanos) > OVERLOAD_LAG.toNanos();
+  }
+
   synchronized void beat() {
     long now = ticker.nanos();
     noteLag(Stall.Source.HOST, beatNanos + BEAT.toNanos(), now);
@@ -86,7 +96,9 @@ public final class NoiseMonitor implements AutoCloseable {
       noteSteal(counters.apply(now));
     }
     if (probe != null && (closed || probe.ranNanos.isPresent())) {
-      noteLag(Stall.Source.PROXY, probe.sentNanos, probe.ranNanos.orElse(now));
+      long ranNanos = probe.ranNanos.orElse(now);
+      noteLag(Stall.Source.PROXY, probe.sentNanos, ranNanos);
+      lastProxyLagNanos = ranNanos - probe.sentNanos;
       probe = null;
     }
     if (probe == null && proxyLoop != null && !closed) {
@@ -108,6 +120,7 @@ public final class NoiseMonitor implements AutoCloseable {
       probe = sent;
     } catch (RejectedExecutionException shutDown) {
       proxyLoop = null;
+      lastProxyLagNanos = 0;
     }
   }
 

@@ -121,7 +121,7 @@ public record Harness(
     Noise noise;
     try (NoiseMonitor monitor = NoiseMonitor.start(recorder::nanos)) {
       network.proxyLoop().ifPresent(monitor::watch);
-      recorded = execute(run, directory, recorder);
+      recorded = execute(run, directory, recorder, monitor);
       noise = monitor.stop();
     }
     directory.writeNoise(noise); // Before the facts, which mark the run as complete.
@@ -193,10 +193,10 @@ public record Harness(
     return lanes;
   }
 
-  private Run.Recorded execute(Run run, RunDirectory directory, Recorder recorder)
-      throws IOException {
+  private Run.Recorded execute(
+      Run run, RunDirectory directory, Recorder recorder, NoiseMonitor monitor) throws IOException {
     try (HistoryStream unused = HistoryStream.open(directory.history(), recorder)) {
-      return run.execute(warmsUp, needsVerdict);
+      return run.execute(warmsUp, needsVerdict, monitor::areProxiesOverloaded);
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 
 /**
  * The load generator of one lane. Each client is a thread that sends one request at a time, and the
@@ -30,6 +31,7 @@ final class Load {
   private final Plan plan;
   private final List<String> nodes;
   private final Recorder recorder;
+  private final BooleanSupplier overloaded;
 
   /** The source of process numbers, which are unique across lanes. */
   private final AtomicInteger processes;
@@ -45,7 +47,8 @@ final class Load {
       Plan plan,
       List<String> nodes,
       Recorder recorder,
-      AtomicInteger processes) {
+      AtomicInteger processes,
+      BooleanSupplier overloaded) {
     this.target = target;
     this.workload = workload;
     this.lane = lane;
@@ -53,6 +56,7 @@ final class Load {
     this.nodes = List.copyOf(nodes);
     this.recorder = recorder;
     this.processes = processes;
+    this.overloaded = overloaded;
     this.driver = new LoadDriver("jepsen-" + lane.name());
   }
 
@@ -88,7 +92,7 @@ final class Load {
   private void run(int client) {
     long seed = plan.seed() * 1_000_003 + client * 31L + lane.name().hashCode();
     Workload.Requests requests = workload.on(lane).requests(client, nodes, Randoms.seeded(seed));
-    Pace pace = new Pace(recorder::nanos, plan, Randoms.seeded(~seed));
+    Pace pace = new Pace(recorder::nanos, plan, Randoms.seeded(~seed), overloaded);
     while (driver.isRunning()) {
       runProcess(requests, pace);
     }

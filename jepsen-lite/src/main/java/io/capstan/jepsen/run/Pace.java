@@ -10,26 +10,37 @@ import java.util.random.RandomGenerator;
 /**
  * A rate limiter for one client, with randomized intervals that average to the plan's rate. Missed
  * slots do not accumulate. Not thread-safe.
+ *
+ * <p>Requests are held back while the proxies are overloaded. Their one thread competes for the CPU
+ * with all threads of the nodes and clients, and requests that a client's own node serves do not
+ * wait for it. Those requests could otherwise starve it, and the store would be blamed for the
+ * resulting timeouts.
  */
 final class Pace {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** The longest that a request is held back, so that an outage cannot pass as idle time. */
+  private static final long HOLD_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
   private final Ticker ticker;
   private final long meanNanos;
   private final RandomGenerator random;
+  private final BooleanSupplier overloaded;
   private long nextNanos;
 
-  Pace(Ticker ticker, Plan plan, RandomGenerator random) {
+  Pace(Ticker ticker, Plan plan, RandomGenerator random, BooleanSupplier overloaded) {
     this.ticker = ticker;
     this.meanNanos = TimeUnit.SECONDS.toNanos(1) * plan.processes() / plan.ratePerLane();
     this.random = random;
+    this.overloaded = overloaded;
     this.nextNanos = ticker.nanos() + random.nextLong(meanNanos + 1);
   }
 
   /** Blocks until the next request is due. Returns false if {@code ended} became true first. */
   boolean await(BooleanSupplier ended) {
+    long latestNanos = Math.max(nextNanos, ticker.nanos()) + HOLD_NANOS_MAX;
     while (!ended.getAsBoolean()) {
-      long left = nextNanos - ticker.nanos();
+      long left = (overloaded.getAsBoolean() ? latestNanos : nextNanos) - ticker.nanos();
       if (left <= 0) {
         nextNanos = Math.max(nextNanos, ticker.nanos() - meanNanos) + gap();
         return true;

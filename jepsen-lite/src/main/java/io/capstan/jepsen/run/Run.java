@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -105,10 +106,11 @@ public final class Run {
    * @param warmsUp whether to begin with a {@link WarmUp}
    * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
    *     verdict
+   * @param overloaded whether the proxies are overloaded, so that clients should slow down
    * @throws io.capstan.jepsen.network.UnsupportedFaultException if a fault is unsupported
    * @throws io.capstan.client.shell.CommandFailed if the run is aborted after the warm-up
    */
-  public Recorded execute(boolean warmsUp, boolean needsVerdict) {
+  public Recorded execute(boolean warmsUp, boolean needsVerdict, BooleanSupplier overloaded) {
     progress.accept("starting " + plan.nodes() + " nodes");
     target.start();
     nemesis.awaitCanaries();
@@ -118,7 +120,7 @@ public final class Run {
           new WarmUp(target, workload, planner, recorder::nanos, progress)
               .run(lanes, ids(), needsVerdict);
     }
-    List<Load> loads = lanes.stream().map(this::load).toList();
+    List<Load> loads = lanes.stream().map(lane -> load(lane, overloaded)).toList();
     List<Nemesis.Outcome> outcomes;
     try (ProgressReporter reporter = new ProgressReporter().start()) {
       try {
@@ -147,8 +149,8 @@ public final class Run {
     return exits.finish();
   }
 
-  private Load load(Lane lane) {
-    return new Load(target, workload, lane, effectivePlan, ids(), recorder, processes);
+  private Load load(Lane lane, BooleanSupplier overloaded) {
+    return new Load(target, workload, lane, effectivePlan, ids(), recorder, processes, overloaded);
   }
 
   private List<String> ids() {

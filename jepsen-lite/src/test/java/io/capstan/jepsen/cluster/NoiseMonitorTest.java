@@ -1,6 +1,8 @@
 package io.capstan.jepsen.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.jepsen.checker.liveness.Noise;
 import io.capstan.jepsen.checker.liveness.Stall;
@@ -62,6 +64,24 @@ class NoiseMonitorTest {
     assertEquals(
         List.of(stall(Stall.Source.HOST, 50, 1_050), stall(Stall.Source.HOST, 1_100, 4_000)),
         monitor.stop().stalls());
+  }
+
+  @Test
+  void theProxiesAreOverloadedFromASlowProbeUntilAFastOne() {
+    assertFalse(monitor.areProxiesOverloaded());
+    monitor.watch(loop::add);
+    beatFor(50);
+    millis += 20;
+    assertFalse(monitor.areProxiesOverloaded());
+    millis += 1;
+    assertTrue(monitor.areProxiesOverloaded());
+    loop.remove().run();
+    beatFor(50);
+    assertTrue(monitor.areProxiesOverloaded());
+    loop.remove().run();
+    beatFor(50);
+    assertFalse(monitor.areProxiesOverloaded());
+    assertEquals(List.of(), monitor.stop().stalls());
   }
 
   @Test

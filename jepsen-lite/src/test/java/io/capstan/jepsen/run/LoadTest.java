@@ -39,7 +39,8 @@ class LoadTest {
           PLAN,
           List.of("n1", "n2", "n3"),
           recorder,
-          new AtomicInteger());
+          new AtomicInteger(),
+          () -> false);
 
   private void runUntil(CountDownLatch asked) throws InterruptedException {
     startAll();

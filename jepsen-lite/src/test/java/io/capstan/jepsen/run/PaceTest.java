@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.runtime.Randoms;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Uses a clock that advances by ten microseconds on each read. */
@@ -24,7 +25,7 @@ class PaceTest {
   private long nanos;
 
   private Pace pace(long seed) {
-    return new Pace(() -> nanos += TICK_NANOS, PLAN, Randoms.seeded(seed));
+    return new Pace(() -> nanos += TICK_NANOS, PLAN, Randoms.seeded(seed), () -> false);
   }
 
   /** Returns the times at which a process sends its requests. */
@@ -62,6 +63,22 @@ class PaceTest {
     assertEquals(once, sendTimes(pace(7), 20));
     nanos = 0;
     assertNotEquals(once, sendTimes(pace(8), 20));
+  }
+
+  /** Returns when a request is sent, on a clock that advances by 300 ms with each poll. */
+  private long sendMillisIfOverloadedUntil(long millis) {
+    nanos = 0;
+    BooleanSupplier overloaded = () -> nanos < millis * 1_000_000;
+    Pace pace = new Pace(() -> nanos, PLAN, Randoms.seeded(1), overloaded);
+    assertTrue(pace.await(() -> (nanos += 300_000_000) < 0));
+    return nanos / 1_000_000;
+  }
+
+  @Test
+  void aRequestWaitsForOverloadedProxiesButAtMostASecond() {
+    assertEquals(300, sendMillisIfOverloadedUntil(0));
+    assertEquals(600, sendMillisIfOverloadedUntil(500));
+    assertEquals(1_200, sendMillisIfOverloadedUntil(60_000));
   }
 
   @Test
