@@ -32,7 +32,7 @@ sealed interface Result {
   /** A failure that remained after all of the client's retries. */
   record Failed(Failure failure, String message) implements Result {
     private static final Pattern TIMED_OUT =
-        Pattern.compile("not served within \\d+ ms(?:, after (\\d+) attempts)?");
+        Pattern.compile("not served within \\d+ ms(?:, after (\\d+ attempts?))?");
     private static final Set<Failure> PARTITION_FAILURES =
         Set.of(
             Failure.UNAVAILABLE,
@@ -46,7 +46,7 @@ sealed interface Result {
     String summary() {
       Matcher timedOut = TIMED_OUT.matcher(message);
       return timedOut.find()
-          ? failure + " after " + Objects.requireNonNullElse(timedOut.group(1), "0") + " attempts"
+          ? failure + " after " + Objects.requireNonNullElse(timedOut.group(1), "0 attempts")
           : failure + ", " + message.lines().findFirst().orElse("").replaceFirst("\\. .*", "");
     }
 

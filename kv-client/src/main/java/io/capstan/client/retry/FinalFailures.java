@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 final class FinalFailures {
   /** The start of the error of a prerequisite, such as opening a session, that timed out first. */
   private static final Pattern PREREQUISITE_TIMEOUT =
-      Pattern.compile("^\\w+: not served within \\d+ ms(, after \\d+ attempts)?: ");
+      Pattern.compile("^\\w+: not served within \\d+ ms(, after \\d+ attempts?)?: ");
 
   private FinalFailures() {}
 
@@ -33,7 +33,9 @@ final class FinalFailures {
         codeAtDeadline(reason.failure()),
         "not served within "
             + deadlineMillis
-            + (attempts == 0 ? " ms: " : " ms, after " + attempts + " attempts: ")
+            + (attempts == 0
+                ? " ms: "
+                : " ms, after " + attempts + (attempts == 1 ? " attempt: " : " attempts: "))
             + PREREQUISITE_TIMEOUT.matcher(String.valueOf(reason.getMessage())).replaceFirst(""));
   }
 

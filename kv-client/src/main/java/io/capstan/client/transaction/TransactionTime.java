@@ -86,8 +86,11 @@ final class TransactionTime {
         ? slowRequests()
         : CapstanException.of(
             Failure.TRANSACTION_CONFLICT,
-            "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
-                .formatted(Math.max(1, conflicts), limit.toMillis(), conflict.describe()));
+            "the transaction conflicted in %s within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
+                .formatted(
+                    conflicts <= 1 ? "its only attempt" : "all " + conflicts + " attempts",
+                    limit.toMillis(),
+                    conflict.describe()));
   }
 
   private CapstanException slowRequests() {

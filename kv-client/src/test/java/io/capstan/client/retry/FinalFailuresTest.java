@@ -29,6 +29,15 @@ final class FinalFailuresTest {
   }
 
   @Test
+  void oneAttemptIsSingularAndIsNotNestedEither() {
+    CapstanException refused = CapstanException.of(Failure.UNAVAILABLE, "refused");
+    CapstanException session = FinalFailures.deadlineExceeded(refused, 3000, 1);
+    assertEquals(
+        "UNAVAILABLE: not served within 5000 ms, after 1 attempt: UNAVAILABLE: refused",
+        FinalFailures.deadlineExceeded(session, 5000, 1).getMessage());
+  }
+
+  @Test
   void anUnknownOutcomeSuggestsSettlingOnlyIfThatCanHelpAndNeverARead() {
     for (Failure cause : new Failure[] {Failure.DEADLINE_EXCEEDED, Failure.SESSION_EXPIRED}) {
       String message = FinalFailures.unknown(CapstanException.of(cause, "")).toString();

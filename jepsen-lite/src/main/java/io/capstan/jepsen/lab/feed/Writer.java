@@ -206,7 +206,7 @@ final class Writer {
     } catch (OutOfBoundsException e) {
       return Reply.fail("INSUFFICIENT_FUNDS: nothing was written");
     } catch (CapstanException e) {
-      String error = e.failure() + ": " + e.getMessage();
+      String error = String.valueOf(e.getMessage());
       return e.failure().definite() ? Reply.fail(error) : Reply.info(error);
     }
   }

@@ -116,7 +116,7 @@ final class Worker {
     } catch (CapstanException | CompletionException e) {
       CapstanException error = CapstanException.from(e);
       Event.Type type = error.failure().definite() ? Event.Type.FAIL : Event.Type.INFO;
-      recorder.end(invoke, type, null, "", error.failure() + ": " + error.getMessage());
+      recorder.end(invoke, type, null, "", String.valueOf(error.getMessage()));
     }
   }
 

@@ -85,7 +85,7 @@ final class CapstanStoreClient implements StoreClient {
     try {
       return clients.withClient(request.node(), client -> send(client, request));
     } catch (CapstanException e) {
-      String error = e.failure() + ": " + e.getMessage();
+      String error = String.valueOf(e.getMessage());
       return CoordinationRequests.failsDefinitely(request) || e.failure().definite()
           ? Reply.fail(error)
           : Reply.info(error);

@@ -67,7 +67,7 @@ record OrderCall(Request request, PrefixReader customer, TransactionProbe probe)
       return Reply.ok(Long.toString(customer.rows().deleteRange(customer.range())), "", "");
     } catch (CapstanException e) {
       // Even a definite failure may follow steps that have deleted rows.
-      return Reply.info(e.failure() + ": " + e.getMessage());
+      return Reply.info(String.valueOf(e.getMessage()));
     }
   }
 
