@@ -25,7 +25,9 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
   /** Runs the seed and returns true if it finished in time with the expected outcome. */
   public boolean run(long seed) {
     String lab = attempt.lab().name();
-    terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
+    terminal.say(
+        "%s seed %d; rerun with: kv lab %1$s --short --seed %2$d%3$s"
+            .formatted(lab, seed, attempt.requiresLiveness() ? " --require-liveness" : ""));
     return attempt.withOneRerun(number -> runOnce(seed, number), terminal::say);
   }
 

@@ -106,7 +106,11 @@ final class Load {
       while (alive && pace.await(() -> !driver.isRunning())) {
         Request request = requests.next();
         submitted.add(request);
-        alive = sendAndRecord(client, process, request).type() != Event.Type.INFO;
+        Event.Type outcome = sendAndRecord(client, process, request).type();
+        if (outcome != Event.Type.OK) {
+          pace.failed();
+        }
+        alive = outcome != Event.Type.INFO;
       }
     }
   }

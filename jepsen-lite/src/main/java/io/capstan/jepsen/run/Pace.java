@@ -1,5 +1,6 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
@@ -14,12 +15,13 @@ import java.util.random.RandomGenerator;
  * <p>Requests are held back while the proxies are overloaded. Their one thread competes for the CPU
  * with all threads of the nodes and clients, and requests that a client's own node serves do not
  * wait for it. Those requests could otherwise starve it, and the store would be blamed for the
- * resulting timeouts.
+ * resulting timeouts. A client that has recently failed is not held back, because the liveness
+ * checker measures an outage by its requests.
  */
 final class Pace {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The longest that a request is held back, so that an outage cannot pass as idle time. */
+  /** The longest that a request is held back, which delays noticing an outage. */
   private static final long HOLD_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   private final Ticker ticker;
@@ -27,6 +29,7 @@ final class Pace {
   private final RandomGenerator random;
   private final BooleanSupplier overloaded;
   private long nextNanos;
+  private long unheldUntilNanos = Long.MIN_VALUE;
 
   Pace(Ticker ticker, Plan plan, RandomGenerator random, BooleanSupplier overloaded) {
     this.ticker = ticker;
@@ -40,7 +43,9 @@ final class Pace {
   boolean await(BooleanSupplier ended) {
     long latestNanos = Math.max(nextNanos, ticker.nanos()) + HOLD_NANOS_MAX;
     while (!ended.getAsBoolean()) {
-      long left = (overloaded.getAsBoolean() ? latestNanos : nextNanos) - ticker.nanos();
+      long now = ticker.nanos();
+      boolean held = now >= unheldUntilNanos && overloaded.getAsBoolean();
+      long left = (held ? latestNanos : nextNanos) - now;
       if (left <= 0) {
         nextNanos = Math.max(nextNanos, ticker.nanos() - meanNanos) + gap();
         return true;
@@ -48,6 +53,11 @@ final class Pace {
       Await.sleep(Duration.ofNanos(Math.min(left, POLL_NANOS)));
     }
     return false;
+  }
+
+  /** Records that a request has failed, or has an unknown outcome. */
+  void failed() {
+    unheldUntilNanos = ticker.nanos() + Liveness.BOUND.toNanos();
   }
 
   /** Returns a random interval between 0.5 and 1.5 times the mean. */

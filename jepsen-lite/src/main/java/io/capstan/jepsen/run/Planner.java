@@ -74,8 +74,7 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
 
   /** Returns the longest time for which clients may send at the given rate per lane. */
   Duration limit(int rate) {
-    long judgeable = Plan.REQUESTS_MAX / ((long) rate * Math.max(1, lanes));
-    Duration extended = Duration.ofSeconds(Math.min(EXTENDED_MAX.toSeconds(), judgeable));
+    Duration extended = min(EXTENDED_MAX, judgeable(rate));
     Duration doubled = plan.length().multipliedBy(2);
     return extended.compareTo(doubled) > 0 ? extended : doubled;
   }
@@ -92,8 +91,7 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
 
   /**
    * Appends a repetition of the last fault to the running plan, if a lane has served too few
-   * requests under faults and the remaining repetitions can make up the difference. Otherwise,
-   * extends the plan if its faults have used up the time in which liveness was to be judged.
+   * requests under faults and the remaining repetitions can make up the difference.
    *
    * @param now the time since the first request
    * @param served the fewest requests that a lane has served under faults
@@ -108,22 +106,40 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
     Duration end = at.plus(last.length());
     if (lacking <= 0
         || gained * repeatsLeft < lacking
-        || end.compareTo(limit(running.ratePerLane())) > 0) {
-      return withQuietEnd(running, now);
+        || end.compareTo(replayableLimit(running.ratePerLane())) > 0) {
+      return running;
     }
     steps.add(new Plan.Step(last.fault(), at, last.length(), last.on()));
     return lastingUntil(running.with(steps), end);
   }
 
-  /** Keeps the time after the last fault long enough to judge liveness, if it was planned so. */
-  private Plan withQuietEnd(Plan running, Duration healed) {
-    Plan.Step last = plan.steps().get(plan.steps().size() - 1);
-    Duration planned = plan.length().minus(last.at()).minus(last.length());
+  /**
+   * Extends the running plan if its faults have used up the time in which liveness was to be
+   * judged.
+   *
+   * @param fitted the plan before its first fault
+   * @param healed the time from the first request until the last fault healed
+   */
+  Plan withQuietEnd(Plan running, Plan fitted, Duration healed) {
+    Duration planned =
+        fitted.steps().stream()
+            .map(step -> fitted.length().minus(step.at()).minus(step.length()))
+            .reduce((earlier, later) -> later)
+            .orElse(Duration.ZERO);
     if (planned.compareTo(Liveness.BOUND) <= 0) {
       return running;
     }
     Duration end = healed.plus(min(planned, QUIET_END));
-    return lastingUntil(running, min(end, limit(running.ratePerLane())));
+    return lastingUntil(running, min(end, replayableLimit(running.ratePerLane())));
+  }
+
+  /** Returns the longest plan that a run may store, because a longer one could not be replayed. */
+  private Duration replayableLimit(int rate) {
+    return min(limit(rate), judgeable(rate));
+  }
+
+  private Duration judgeable(int rate) {
+    return Duration.ofSeconds(Plan.REQUESTS_MAX / ((long) rate * Math.max(1, lanes)));
   }
 
   private static Plan lastingUntil(Plan running, Duration end) {

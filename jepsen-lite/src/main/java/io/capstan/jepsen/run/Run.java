@@ -159,6 +159,7 @@ public final class Run {
 
   private List<Nemesis.Outcome> injectFaults(ServedUnderFaults served, Planner planner) {
     List<Nemesis.Outcome> outcomes = new ArrayList<>();
+    Plan fitted = effectivePlan;
     long start = recorder.nanos();
     while (outcomes.size() < effectivePlan.steps().size()) {
       Plan.Step step = effectivePlan.steps().get(outcomes.size());
@@ -183,6 +184,13 @@ public final class Run {
             planner.afterLastFault(
                 effectivePlan, now, served.fewestServed(), served.fewestServed() - before);
       }
+    }
+    Duration healed = Duration.ofNanos(recorder.nanos() - start);
+    effectivePlan = planner.withQuietEnd(effectivePlan, fitted, healed);
+    if (effectivePlan.length().toSeconds() > fitted.length().toSeconds()) {
+      progress.accept(
+          "the faults took longer than planned: the load lasts for %d s"
+              .formatted(Math.max(healed.toSeconds(), effectivePlan.length().toSeconds())));
     }
     awaitUntil(start + effectivePlan.length().toNanos());
     return outcomes;

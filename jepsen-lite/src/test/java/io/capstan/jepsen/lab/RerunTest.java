@@ -154,5 +154,6 @@ class RerunTest {
             .run(1));
     assertEquals(List.of(true, false), directories.stream().map(Files::exists).toList());
     Files.delete(directories.get(0));
+    assertTrue(kit.err().contains(" --short --seed 1 --require-liveness"), kit.err());
   }
 }

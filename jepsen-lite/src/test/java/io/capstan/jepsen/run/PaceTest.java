@@ -82,6 +82,19 @@ class PaceTest {
   }
 
   @Test
+  void aClientIsNotHeldBackForTenSecondsAfterAFailure() {
+    Pace pace = new Pace(() -> nanos, PLAN, Randoms.seeded(1), () -> true);
+    BooleanSupplier poll = () -> (nanos += 500_000_000) < 0;
+    pace.failed();
+    for (long millis = 500; millis < 10_000; millis += 500) {
+      assertTrue(pace.await(poll));
+      assertEquals(millis, nanos / 1_000_000);
+    }
+    assertTrue(pace.await(poll));
+    assertEquals(10_500, nanos / 1_000_000);
+  }
+
+  @Test
   void awaitReturnsFalseOnceStopped() {
     assertFalse(pace(1).await(() -> true));
   }

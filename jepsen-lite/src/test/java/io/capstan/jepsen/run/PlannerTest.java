@@ -100,7 +100,7 @@ class PlannerTest {
   }
 
   private static Duration lengthIfHealedAt(Planner planner, int second) {
-    return planner.afterLastFault(planner.plan(), ofSeconds(second), 200, 200).length();
+    return planner.withQuietEnd(planner.plan(), planner.plan(), ofSeconds(second)).length();
   }
 
   @Test
@@ -116,7 +116,25 @@ class PlannerTest {
     Planner planner = oneFault(38);
     Plan repeated = planner.afterLastFault(planner.plan(), ofSeconds(25), 150, 150);
     assertEquals(2, repeated.steps().size());
-    assertEquals(ofSeconds(55), planner.afterLastFault(repeated, ofSeconds(40), 300, 150).length());
+    assertEquals(
+        ofSeconds(55), planner.withQuietEnd(repeated, planner.plan(), ofSeconds(40)).length());
+  }
+
+  @Test
+  void aStretchedPlanKeepsItsLongerEnd() {
+    Planner planner = oneFault(17);
+    Plan fitted = planner.plan().stretched(20, ofSeconds(51), 3);
+    assertEquals(ofSeconds(59), planner.withQuietEnd(fitted, fitted, ofSeconds(44)).length());
+  }
+
+  @Test
+  void anExtendedPlanCanStillBeReplayed() {
+    Planner planner = oneFault(38);
+    Plan full = planner.plan().stretched(1_600, ofSeconds(38), 1);
+    Plan extended = planner.withQuietEnd(full, full, ofSeconds(28));
+    assertEquals(ofSeconds(39), extended.length());
+    extended.requireWithinBound(LANES);
+    assertEquals(full, planner.afterLastFault(full, ofSeconds(35), 150, 150));
   }
 
   @Test
