@@ -187,10 +187,10 @@ public final class Run {
     }
     Duration healed = Duration.ofNanos(recorder.nanos() - start);
     effectivePlan = planner.withQuietEnd(effectivePlan, fitted, healed);
-    if (effectivePlan.length().toSeconds() > fitted.length().toSeconds()) {
+    long seconds = Math.max(healed.toSeconds(), effectivePlan.length().toSeconds());
+    if (seconds > fitted.length().toSeconds()) {
       progress.accept(
-          "the faults took longer than planned: the load lasts for %d s"
-              .formatted(Math.max(healed.toSeconds(), effectivePlan.length().toSeconds())));
+          "the faults took longer than planned: the load lasts for %d s".formatted(seconds));
     }
     awaitUntil(start + effectivePlan.length().toNanos());
     return outcomes;

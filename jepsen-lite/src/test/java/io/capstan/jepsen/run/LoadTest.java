@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -31,6 +32,7 @@ class LoadTest {
 
   private final FakeStore store = new FakeStore();
   private final Recorder recorder = new Recorder(Ticker.system());
+  private volatile BooleanSupplier overloaded = () -> false;
   private final Load load =
       new Load(
           store,
@@ -40,7 +42,7 @@ class LoadTest {
           List.of("n1", "n2", "n3"),
           recorder,
           new AtomicInteger(),
-          () -> false);
+          () -> overloaded.getAsBoolean());
 
   private void runUntil(CountDownLatch asked) throws InterruptedException {
     startAll();
@@ -110,6 +112,29 @@ class LoadTest {
     runUntil(asked);
     assertEquals(
         CLIENTS, operations().stream().map(one -> one.invoke().process()).distinct().count());
+  }
+
+  @Test
+  void aClientIsHeldBackByOverloadedProxiesUntilItFails() throws InterruptedException {
+    CountDownLatch asked = new CountDownLatch(3);
+    AtomicInteger checksAfterFailure = new AtomicInteger();
+    overloaded =
+        () -> {
+          checksAfterFailure.addAndGet(asked.getCount() < 3 ? 1 : 0);
+          return true;
+        };
+    store.answering(delegate ->
+        request -> {
+          asked.countDown();
+          return Reply.fail("no");
+        });
+    long started = recorder.nanos();
+    load.start();
+    assertTrue(asked.await(30, SECONDS));
+    load.stop();
+
+    assertTrue(operations().get(0).invoke().nanos() - started >= SECONDS.toNanos(1));
+    assertEquals(0, checksAfterFailure.get());
   }
 
   @Test
