@@ -60,7 +60,7 @@ public final class BucketStorage implements BackupStorage {
   public void requireExists() {
     if (retries.get(() -> bucket.list(ROOT)).isEmpty()) {
       throw CommandFailed.usage(
-          bucket + " has no backups", "name the URL that was given to kv backup create");
+          bucket + " has no backups", "name the URL at which the backups were created");
     }
   }
 

@@ -48,7 +48,7 @@ public final class DirectoryStorage implements BackupStorage {
     if (!Files.isDirectory(root)) {
       throw CommandFailed.usage(
           root + (Files.exists(root) ? " is not a directory" : " does not exist"),
-          "name the directory that was given to kv backup create");
+          "name the directory in which the backups were created");
     }
   }
 

@@ -1,0 +1,56 @@
+package io.capstan.client.shell;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.shell.output.ShellWords;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SuggestedCommandsTest {
+  private final CapturedTerminal terminal = CapturedTerminal.piped();
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--server=db:1 | to confirm it: kv keyspace drop list --yes"
+            + " | to confirm it: kv keyspace drop --server db:1 list --yes",
+        "--dir=my cluster | see kv status and kv logs"
+            + " | see kv status --dir 'my cluster' and kv logs --dir 'my cluster'",
+        "--server=db:1 | see: kv index list; or run kv up"
+            + " | see: kv index list --server db:1; or run kv up"
+      })
+  void aSuggestionGetsTheOptionsThatItAccepts(String option, String hint, String expected) {
+    assertEquals(expected, after(option, hint));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--json | see: kv keyspace list",
+        "--dir=a | see: kv help",
+        "--dir=a | see: kv keyspace convert --help",
+        "--dir=a | kv does not know that; use: kv version",
+        "--dir=a | give another one: kv up --host ADDRESS --dir OTHER"
+      })
+  void otherHintsAreUnchanged(String option, String hint) {
+    assertEquals(hint, after(option, hint));
+  }
+
+  @Test
+  void aFailedCommandRepeatsItsDirectory(@TempDir Path empty) {
+    assertEquals(2, Kv.run(terminal.terminal(), "up", "--nodes", "0", "--dir", empty.toString()));
+    String suggestion = "kv up --dir " + ShellWords.quoted(empty.toString()) + " --nodes 3";
+    assertTrue(terminal.err().contains(suggestion), terminal.err());
+  }
+
+  private String after(String option, String hint) {
+    var parsed = Kv.commandLine(terminal.terminal(), "get").parseArgs("get", "key", option);
+    return new SuggestedCommands(terminal.terminal(), parsed.subcommand()).forSameCluster(hint);
+  }
+}
