@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import io.capstan.backup.consumer.ConsumerRestore;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.index.IndexText;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Table;
@@ -36,7 +37,7 @@ record PlanOutput(
    */
   private record Size(long rows, long bytes, boolean exact) {}
 
-  void printText(PrintStream out) {
+  void printText(PrintStream out, Terminal terminal) {
     var table = new Table("KEYSPACE", "BACKUP", "TIME", "ROWS", "SIZE", "MODE", "ACTION");
     for (RestoreSource source : plan.sources()) {
       Size size = measure(source);
@@ -66,7 +67,7 @@ record PlanOutput(
           "users left out: %s (to create those that the cluster lacks, add --users)"
               .formatted(String.join(", ", users.leftOut())));
     }
-    consumers.printText(out);
+    consumers.lines().stream().map(terminal::advice).forEach(out::println);
     out.flush();
   }
 

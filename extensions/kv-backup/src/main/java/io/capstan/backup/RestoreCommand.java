@@ -323,7 +323,7 @@ final class RestoreCommand implements Callable<Integer> {
     if (planOnly && json) {
       plan.printJson(terminal.out());
     } else {
-      plan.printText(planOnly ? terminal.out() : terminal.err());
+      plan.printText(planOnly ? terminal.out() : terminal.err(), terminal);
     }
   }
 

@@ -208,6 +208,11 @@ final class Bank implements AutoCloseable {
     return kv(exit, Stream.concat(Stream.of(words), connection).toArray(String[]::new));
   }
 
+  /** Returns a command as {@link #run} suggests it, with this cluster's addresses. */
+  String suggested(String command, String arguments) {
+    return "kv %s --server %s %s".formatted(command, String.join(",", addresses), arguments);
+  }
+
   static String kv(int exit, String... words) {
     var output = new ByteArrayOutputStream();
     assertEquals(exit, Kv.run(terminal(output), words), () -> output.toString(UTF_8));

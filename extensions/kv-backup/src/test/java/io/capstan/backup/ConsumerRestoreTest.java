@@ -294,7 +294,7 @@ class ConsumerRestoreTest {
   private void assertNeedsReset(String reason, String output) {
     assertContains("consumer \"lister\" of \"orders\" will fail", output);
     assertContains(reason, output);
-    assertContains("kv consumer reset lister -k orders", output);
+    assertContains(bank.suggested("consumer reset", "lister -k orders"), output);
     assertEquals(
         Failure.REVISION_COMPACTED,
         assertThrows(CapstanException.class, lister::catchUp).failure());

@@ -128,7 +128,9 @@ class ConvertedKeyspacesTest {
     assertEquals(List.of("strong", "eventual", "orders"), BackupCatalog.names(taken));
     Keyspace recorded = BackupCatalog.keyspace(taken, "strong").orElseThrow();
     assertFalse(recorded.hasConversion() || recorded.hasFeed(), recorded::toString);
-    assertMatches("convert strong --cancel", backup(2, "restore -k strong --replace"));
+    assertMatches(
+        bank.suggested("keyspace convert", "strong --cancel"),
+        backup(2, "restore -k strong --replace"));
     backup(0, "restore -k strong --as copy");
     assertEquals(Map.of("s", "1"), bank.rows("copy"));
   }

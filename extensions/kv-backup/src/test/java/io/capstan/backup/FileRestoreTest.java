@@ -469,7 +469,7 @@ class FileRestoreTest {
             .error()
             .getMessage()
             .contains("is being restored"));
-    assertTrue(cluster.run(0, "status").contains("kv keyspace drop strong"));
+    assertTrue(cluster.run(0, "status").contains(cluster.suggested("keyspace drop", "strong")));
     assertTrue(cluster.backUp("partial").contains("this backup omits it"));
   }
 

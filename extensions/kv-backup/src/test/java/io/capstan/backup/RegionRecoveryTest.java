@@ -48,9 +48,11 @@ class RegionRecoveryTest {
     assertContains("drain it", kv(1, 2, "admin node region n4 eu"));
     nodes.get(3).stop();
 
-    assertContains("kv admin replication us=0", kv(1, 2, "admin node remove n4"));
+    String server = " --server " + nodes.get(0).address;
+    assertContains("kv admin replication" + server + " us=0", kv(1, 2, "admin node remove n4"));
     assertContains("nothing was changed", kv(1, 2, "admin replication us=0"));
-    assertContains("kv admin node remove n4", kv(1, 0, "admin replication us=0 --yes"));
+    assertContains(
+        "kv admin node remove" + server + " n4", kv(1, 0, "admin replication us=0 --yes"));
     assertContains("metadata n4", kv(1, 0, "admin node remove n4"));
 
     kv(1, 0, "put cart rope -k eventual --quorum each-majority --session none");

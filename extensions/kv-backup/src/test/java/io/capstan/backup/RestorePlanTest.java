@@ -176,7 +176,9 @@ class RestorePlanTest {
 
     String refusal = backup(2, "restore" + options);
 
-    assertMatches(Pattern.quote("restore '" + location + "' " + nightly + options), refusal);
+    assertMatches(
+        Pattern.quote(bank.suggested("backup restore", "'" + location + "' " + nightly + options)),
+        refusal);
     backup(0, "restore " + nightly + options);
     assertMatches("kv backup list '.*backups'", backup(2, "restore 20200101T000000Z"));
   }
@@ -188,7 +190,9 @@ class RestorePlanTest {
     bank.client().keyspace("eventual").delete("a".getBytes(UTF_8));
     backUp("follow --once");
     assertMatches(
-        "kv backup restore \\S+ " + nightly + " -k orders -k eventual --replace --at \\S+Z\\s",
+        "kv backup restore --server \\S+ \\S+ "
+            + nightly
+            + " -k orders -k eventual --replace --at \\S+Z\\s",
         backup(2, "restore -k orders -k eventual --replace --at " + before));
     backup(0, "restore -k orders --replace --at " + before);
     String base = backUp("follow --once");

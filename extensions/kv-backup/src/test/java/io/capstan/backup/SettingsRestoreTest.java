@@ -44,7 +44,7 @@ class SettingsRestoreTest {
 
       assertTrue(isPinned(bank));
       assertEquals(Activation.ACTIVATION_OFF, activation(bank));
-      assertTrue(partial.contains("kv admin shard policy off"), partial);
+      assertTrue(partial.contains(bank.suggested("admin shard policy", "off")), partial);
       assertFalse(whole.contains("warning"), whole);
     }
   }

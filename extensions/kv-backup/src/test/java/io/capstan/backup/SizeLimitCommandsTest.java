@@ -35,7 +35,8 @@ class SizeLimitCommandsTest {
 
       String[] load = {"load", rows("more"), "-k", "reports", "--key", "key"};
       String refused = bank.run(2, load);
-      assertTrue(refused.contains("kv keyspace alter reports --max-bytes"), refused);
+      assertTrue(
+          refused.contains(bank.suggested("keyspace alter", "reports --max-bytes")), refused);
       bank.run(0, "keyspace", "alter", "reports", "--max-bytes", "0");
       bank.run(0, load);
       assertEquals(40, count(bank, "reports"));

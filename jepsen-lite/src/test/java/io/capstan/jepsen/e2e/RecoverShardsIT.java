@@ -143,7 +143,8 @@ class RecoverShardsIT {
   private String recover(String server, List<String> lost) {
     String names = lost.stream().sorted().collect(Collectors.joining(","));
     run(5, "status", "--server", server, "--timeout", "5s");
-    assertTrue(kv.err().contains("kv admin recover --lost " + names), kv::err);
+    assertTrue(
+        kv.err().contains("kv admin recover --server " + server + " --lost " + names), kv::err);
     run(0, "admin", "recover", "--server", server, "--lost", names, "--plan");
     assertEquals(lost.size() > 2, kv.out().contains("metadata"), kv::out);
     run(2, "admin", "recover", "--server", server, "--lost", names);

@@ -47,10 +47,6 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     Report(int exitCode, Failure failure, String message, String hint) {
       this(exitCode, failure, message, hint, Optional.empty());
     }
-
-    Report withHint(String other) {
-      return new Report(exitCode, failure, message, other, requestId);
-    }
   }
 
   @Override
@@ -117,9 +113,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   @Override
   public int handleExecutionException(Exception e, CommandLine command, ParseResult parsed) {
     Report report = report(e);
-    ParseResult failed = innermost(parsed);
-    String hint = new SuggestedCommands(terminal, failed).forSameCluster(report.hint());
-    print(failed.matchedOptionValue(JSON, false), report.withHint(hint));
+    print(asksForJson(parsed), report);
     if (report.failure() == Failure.INTERNAL) {
       e.printStackTrace(terminal.err());
     }
@@ -203,11 +197,11 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
         .optional("request_id", report.requestId().orElse(null));
   }
 
-  private static ParseResult innermost(ParseResult parsed) {
+  private static boolean asksForJson(ParseResult parsed) {
     ParseResult innermost = parsed;
     while (innermost.hasSubcommand()) {
       innermost = innermost.subcommand();
     }
-    return innermost;
+    return innermost.matchedOptionValue(JSON, false);
   }
 }

@@ -252,6 +252,7 @@ public final class Kv implements Callable<Integer> {
     while (command.hasSubcommand()) {
       command = command.subcommand();
     }
+    terminal.suggestions().adopt(command);
     if (command.isUsageHelpRequested()
         && command.commandSpec().userObject() instanceof WritingCommand
         && !command.matchedPositionals().isEmpty()) {

@@ -1,38 +1,87 @@
 package io.capstan.client.shell;
 
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toMap;
 
 import io.capstan.client.shell.output.ShellWords;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The commands that a hint suggests. Without the failed command's {@code --server} or {@code
- * --dir}, a suggestion would act on the default cluster, which may be a different one.
+ * Adds the running command's {@code --server} or {@code --dir} to the commands that its messages
+ * suggest, which would otherwise act on the default cluster. This edits finished text, because many
+ * suggestions come from the server. Thread-safe.
  */
-record SuggestedCommands(Terminal terminal, ParseResult failed) {
-  private static final Pattern COMMAND = Pattern.compile("\\bkv ([a-z][a-z-]*)");
+public final class SuggestedCommands {
+  private static final List<String> OPTIONS = List.of("--server", "--dir");
+  private static final String QUOTED = "(?<![^\\s(])(?:'[^']*'|\"[^\"]*\")";
+
+  /** Matches quoted text, or else a command that is not merely mentioned, and its first word. */
+  private static final Pattern COMMAND =
+      Pattern.compile(
+          QUOTED
+              + "|(?<![^\\s(])(?<!\\b(?:by|another|which|that) )"
+              + "kv(?= ([a-z][a-z-]*+)(?! (?:is|has|does)\\b))");
+
   private static final Pattern NEXT_WORD = Pattern.compile(" ([a-z][a-z-]*)");
 
-  /** Returns the hint with the cluster's options added to each command that accepts them. */
-  String forSameCluster(String hint) {
-    List<String> options = Stream.of("--server", "--dir").filter(failed::hasMatchedOption).toList();
-    // A hint that names one of the options is about choosing a cluster.
-    if (options.isEmpty() || options.stream().anyMatch(hint::contains)) {
-      return hint;
+  /** Matches the rest of a command that chooses its own cluster, or needs none. */
+  private static final Pattern COMPLETE =
+      Pattern.compile("(?:[^;(,]|,(?! )){0,200}? --(?:server|dir|help)(?![\\w-])");
+
+  private final Map<String, String> defaults;
+  private volatile Map<String, String> values;
+
+  /** Creates an instance for the default cluster. */
+  public SuggestedCommands() {
+    this(Map.of());
+  }
+
+  private SuggestedCommands(Map<String, String> defaults) {
+    this.defaults = defaults;
+    this.values = defaults;
+  }
+
+  /** Returns an instance for a nested command, which uses this cluster unless it names another. */
+  public SuggestedCommands nested() {
+    return new SuggestedCommands(values);
+  }
+
+  /** Adopts the options of the command that is about to run. */
+  void adopt(ParseResult command) {
+    Map<String, String> given =
+        OPTIONS.stream()
+            .filter(command::hasMatchedOption)
+            .collect(
+                toMap(
+                    name -> name,
+                    name -> command.matchedOption(name).originalStringValues().get(0)));
+    values = given.isEmpty() ? defaults : given;
+  }
+
+  /**
+   * Returns the text with the options added to each command that accepts them.
+   *
+   * @param parsers returns the parser of {@code kv} for a first word
+   */
+  String complete(String text, Function<String, CommandLine> parsers) {
+    if (values.isEmpty()) {
+      return text;
     }
     var result = new StringBuilder();
     int copied = 0;
-    Matcher first = COMMAND.matcher(hint);
-    while (first.find(copied)) {
-      CommandLine command = Kv.commandLine(terminal, first.group(1));
-      Matcher word = NEXT_WORD.matcher(hint);
-      int end = first.start() + "kv".length();
-      while (word.region(end, hint.length()).lookingAt()) {
+    for (Matcher kv = COMMAND.matcher(text); kv.find(); ) {
+      if (kv.group(1) == null || kv.start() < copied) {
+        continue;
+      }
+      CommandLine command = parsers.apply(kv.group(1));
+      int end = kv.end();
+      for (Matcher word = NEXT_WORD.matcher(text); word.region(end, text.length()).lookingAt(); ) {
         CommandLine next = command.getSubcommands().get(word.group(1));
         if (next == null) {
           break;
@@ -40,23 +89,19 @@ record SuggestedCommands(Terminal terminal, ParseResult failed) {
         command = next;
         end = word.end();
       }
-      result.append(hint, copied, end);
-      if (!hint.startsWith(" --help", end)) {
-        result.append(acceptedBy(command, options));
+      if (!COMPLETE.matcher(text).region(end, text.length()).lookingAt()) {
+        result.append(text, copied, end).append(acceptedBy(command));
+        copied = end;
       }
-      copied = end;
     }
-    return result.append(hint, copied, hint.length()).toString();
+    return result.append(text, copied, text.length()).toString();
   }
 
-  private String acceptedBy(CommandLine command, List<String> options) {
-    return options.stream()
-        .filter(option -> command.getCommandSpec().findOption(option) != null)
-        .map(option -> " " + option + " " + ShellWords.quoted(valueOf(option)))
+  private String acceptedBy(CommandLine command) {
+    return values.entrySet().stream()
+        .filter(option -> command.getCommandSpec().findOption(option.getKey()) != null)
+        .map(option -> " " + option.getKey() + " " + ShellWords.quoted(option.getValue()))
+        .sorted()
         .collect(joining());
-  }
-
-  private String valueOf(String option) {
-    return failed.matchedOption(option).originalStringValues().get(0);
   }
 }

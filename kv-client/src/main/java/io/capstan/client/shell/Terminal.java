@@ -19,6 +19,7 @@ import java.util.Optional;
  * The standard streams and environment of a command. Text is UTF-8 regardless of the locale.
  *
  * @param shared the client of the enclosing kv shell, or empty for a standalone command
+ * @param suggestions the cluster that suggested commands must name
  */
 public record Terminal(
     InputStream in,
@@ -26,13 +27,25 @@ public record Terminal(
     PrintStream err,
     Interactive interactive,
     Map<String, String> environment,
-    Optional<SharedClient> shared) {
+    Optional<SharedClient> shared,
+    SuggestedCommands suggestions) {
 
   /** Comma-separated list of the streams that are terminals, set by the launcher. Default: none. */
   private static final String TERMINALS_PROPERTY = "capstan.terminals";
 
   public Terminal {
     environment = Map.copyOf(environment);
+  }
+
+  /** Creates a terminal that has not run a command yet. */
+  public Terminal(
+      InputStream in,
+      Output out,
+      PrintStream err,
+      Interactive interactive,
+      Map<String, String> environment,
+      Optional<SharedClient> shared) {
+    this(in, out, err, interactive, environment, shared, new SuggestedCommands());
   }
 
   /** Creates a terminal for a standalone command. */
@@ -98,12 +111,17 @@ public record Terminal(
         .resolve("capstan");
   }
 
-  /** Flushes standard output, then prints a line to standard error. */
+  /** Returns the text with this command's cluster named in the commands that it suggests. */
+  public String advice(String text) {
+    return suggestions.complete(text, firstWord -> Kv.commandLine(this, firstWord));
+  }
+
+  /** Flushes standard output, then prints a line of {@link #advice} to standard error. */
   public void say(String line) {
     if (out.flushBeforeMessage()) {
       err.println();
     }
-    err.println(line);
+    err.println(advice(line));
   }
 
   public void warn(String line) {

@@ -301,7 +301,7 @@ final class CommandsTest {
         fails(
             "keyspace create orders --if-not-exists --default-level session",
             3,
-            "(?s).*default-level is strong instead of session.*alter orders --default-level session.*"),
+            "(?s).*default-level is strong instead of session.*alter --server \\S+ orders --default-level session.*"),
         fails("keyspace create other --if-not-exists --siblings", 2, "(?s)kv: --siblings is for.*"),
         fails("keyspace create other --pinned=false --siblings=true", 2, "(?s)kv: --siblings is.*"),
         prints("keyspace create other --if-not-exists", 0, "(?s)KEYSPACE.*other .*"),

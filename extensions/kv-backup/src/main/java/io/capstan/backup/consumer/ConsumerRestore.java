@@ -107,10 +107,11 @@ public final class ConsumerRestore {
             .outcomes(sources, liveConsumers(live, sources));
   }
 
-  /** Prints a line for each consumer in the plan. */
-  public void printText(PrintStream out) {
-    outcomes.forEach(
-        each -> out.println((each.kind() == Kind.CONTINUES ? "" : "warning: ") + each));
+  /** Returns a line for each consumer in the plan. */
+  public List<String> lines() {
+    return outcomes.stream()
+        .map(each -> (each.kind() == Kind.CONTINUES ? "" : "warning: ") + each)
+        .toList();
   }
 
   /** Prints an object for each consumer in the plan. */

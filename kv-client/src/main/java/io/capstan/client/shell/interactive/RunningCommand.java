@@ -29,7 +29,8 @@ final class RunningCommand {
             new PrintStream(err, true, StandardCharsets.UTF_8),
             terminal.interactive(),
             terminal.environment(),
-            terminal.shared());
+            terminal.shared(),
+            terminal.suggestions().nested());
     thread = Threads.daemon("capstan-shell-command", () -> run(own, command));
   }
 

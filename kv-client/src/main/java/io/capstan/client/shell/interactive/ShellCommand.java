@@ -1,5 +1,6 @@
 package io.capstan.client.shell.interactive;
 
+import io.capstan.client.shell.SuggestedCommands;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.data.LevelNames;
@@ -88,7 +89,7 @@ public final class ShellCommand implements Callable<Integer> {
     }
     Ticker ticker = Ticker.system();
     try (var shared = new ShellConnection(terminal, connection, session, ticker)) {
-      Terminal commandTerminal = commandTerminal(shared);
+      Terminal commandTerminal = commandTerminal(shared, interactive);
       if (interactive) {
         return Console.run(
             terminal,
@@ -101,14 +102,16 @@ public final class ShellCommand implements Callable<Integer> {
   }
 
   /** Returns the terminal for commands: it shares the connection, but not the shell's input. */
-  private Terminal commandTerminal(ShellConnection shared) {
+  private Terminal commandTerminal(ShellConnection shared, boolean interactive) {
     return new Terminal(
         new NoInput(),
         terminal.out(),
         terminal.err(),
         new Terminal.Interactive(true, terminal.interactive().out(), terminal.interactive().err()),
         environment(),
-        Optional.of(shared));
+        Optional.of(shared),
+        // After a script, a suggestion is pasted outside this shell.
+        interactive ? new SuggestedCommands() : terminal.suggestions().nested());
   }
 
   /**

@@ -181,7 +181,7 @@ public final class DoctorCommand implements Callable<Integer> {
       String grade = finding.grade().name().toLowerCase(Locale.ROOT);
       table.row(finding.check(), grade, Bytes.visible(finding.found()));
       if (!finding.advice().isEmpty()) {
-        table.row("", "", "-> " + Bytes.visible(finding.advice()));
+        table.row("", "", "-> " + terminal.advice(Bytes.visible(finding.advice())));
       }
     }
     table.print(terminal.out());

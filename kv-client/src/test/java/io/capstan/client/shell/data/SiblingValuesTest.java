@@ -132,14 +132,18 @@ class SiblingValuesTest {
     assertTrue(get(0, "--json").out().contains("\"counter\":3"));
     assertEquals("deleted\n", run(0, "del", "ann", "-k", "carts").out());
     assertEquals("3\n", get(0).out());
-    assertTrue(run(2, "del", "ann", "-k", "carts").err().contains("kv incr KEY -- -3"));
+    assertTrue(run(2, "del", "ann", "-k", "carts").err().contains(increment() + "-3"));
+  }
+
+  private String increment() {
+    return "kv incr --server " + cluster.address("n1") + " KEY -- ";
   }
 
   @Test
   void deletingACounterAtTheMinimumSuggestsTwoIncrements() {
     run(0, "incr", "low", "-k", "carts", Long.toString(Long.MIN_VALUE));
     String hint = run(2, "del", "low", "-k", "carts").err();
-    assertTrue(hint.contains("kv incr KEY -- 1, then kv incr KEY -- " + Long.MAX_VALUE), hint);
+    assertTrue(hint.contains(increment() + "1, then " + increment() + Long.MAX_VALUE), hint);
     run(0, "incr", "low", "1", "-k", "carts");
     assertEquals("0\n", run(0, "incr", "low", Long.toString(Long.MAX_VALUE), "-k", "carts").out());
   }

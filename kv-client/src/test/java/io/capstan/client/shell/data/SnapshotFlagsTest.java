@@ -72,7 +72,7 @@ final class SnapshotFlagsTest {
     assertTrue(
         kv(Failure.VERSION_UNSUPPORTED.exitCode(), "export", "--format=csv", "--snapshot")
             .err()
-            .contains("upgrade --finish"));
+            .contains("upgrade --server " + cluster.address("n1") + " --finish"));
     assertTrue(
         kv(2, "export", "--format=csv", "--snapshot", "--level=eventual")
             .err()

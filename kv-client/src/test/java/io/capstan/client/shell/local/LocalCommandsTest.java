@@ -119,7 +119,7 @@ class LocalCommandsTest {
     assertEquals(5, kv("up", "--set", "typo=1"));
     String message = terminal.err();
     assertTrue(message.contains(cluster.file() + ": typo"), message);
-    assertTrue(message.contains("kv up --set KEY="), message);
+    assertTrue(message.contains("kv up --dir " + directory + " --set KEY="), message);
     assertEquals(Map.of("typo", "1"), cluster.require().settings());
 
     assertEquals(5, kv("up", "--set", "typo="));

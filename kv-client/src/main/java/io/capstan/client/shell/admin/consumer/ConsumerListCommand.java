@@ -91,6 +91,7 @@ final class ConsumerListCommand implements Callable<Integer> {
     terminal.out().println();
     terminal.out().println(id + " fails at " + ConsumerSkipCommand.describe(failed));
     terminal.out().println("  " + Bytes.visible(failed.error()));
-    terminal.out().println("  to skip it: " + ConsumerSkipCommand.command(id, failed, flags));
+    String skip = terminal.advice(ConsumerSkipCommand.command(id, failed, flags));
+    terminal.out().println("  to skip it: " + skip);
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.client.shell.admin.conversion;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.conversion.ConversionCosts.Disk;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Durations;
@@ -12,7 +13,6 @@ import io.capstan.runtime.Clocks;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceLayout;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -79,11 +79,11 @@ public final class ConversionPlan {
     }
   }
 
-  public void print(PrintStream out, boolean json) {
+  public void print(Terminal terminal, boolean json) {
     if (json) {
-      JsonWriter.print(out, this::writeJson);
+      JsonWriter.print(terminal.out(), this::writeJson);
     } else {
-      lines().forEach(out::println);
+      lines().stream().map(terminal::advice).forEach(terminal.out()::println);
     }
   }
 

@@ -103,7 +103,7 @@ abstract class ConversionCommand implements Callable<Integer> {
 
   private Exit begin(CapstanClient client, ConversionSurvey survey) {
     ConversionPlan plan = ConversionPlan.make(client, survey, layout, copyTo());
-    plan.print(terminal.out(), json);
+    plan.print(terminal, json);
     terminal.out().flush();
     plan.requireSpace();
     if (planOnly) {

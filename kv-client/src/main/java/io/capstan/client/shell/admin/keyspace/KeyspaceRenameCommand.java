@@ -111,7 +111,7 @@ final class KeyspaceRenameCommand implements Callable<Integer> {
           });
     } else {
       terminal.out().println("Rename " + name + " to " + newName + ":");
-      effects.forEach(effect -> terminal.out().println("  " + effect.text()));
+      effects.forEach(effect -> terminal.out().println("  " + terminal.advice(effect.text())));
     }
     terminal.out().flush();
   }

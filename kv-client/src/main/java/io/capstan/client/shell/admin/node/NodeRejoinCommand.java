@@ -37,11 +37,9 @@ final class NodeRejoinCommand implements Callable<Integer> {
     if (flags.json()) {
       JsonWriter.print(terminal.out(), json -> json.field("may_rejoin", node));
     } else {
-      terminal
-          .out()
-          .println(
-              "%s may rejoin: start it with an empty directory, and watch kv admin node list"
-                  .formatted(node));
+      String next =
+          terminal.advice("start it with an empty directory, and watch kv admin node list");
+      terminal.out().println(node + " may rejoin: " + next);
     }
     return Exit.OK.code();
   }

@@ -88,7 +88,7 @@ abstract class ShardChangeCommand implements Callable<Integer> {
     fill(request);
     ChangeShardsResponse plan = send(flags, terminal, request.setPlanOnly(true).build());
     new ShardPlanText(plan, request.build(), flags.ask(terminal, NodeAnswers::statuses))
-        .print(terminal.out(), flags.json());
+        .print(terminal, flags.json());
     if (planOnly) {
       return Exit.OK.code();
     }

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.admin.shard;
 
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.NodeAnswers;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Table;
@@ -37,7 +38,8 @@ final class ShardPlanText {
     this.sizes = MoveSizes.from(nodes);
   }
 
-  void print(PrintStream out, boolean json) {
+  void print(Terminal terminal, boolean json) {
+    PrintStream out = terminal.out();
     if (json) {
       JsonWriter.print(out, this::write);
       return;
@@ -51,7 +53,7 @@ final class ShardPlanText {
       out.println();
       out.println("About %s to copy.".formatted(ByteSizes.text(totalBytes())));
     }
-    notes().forEach(out::println);
+    notes().stream().map(terminal::advice).forEach(out::println);
   }
 
   private Table steps() {

@@ -87,7 +87,8 @@ final class ConflictsCommandTest {
     kv(5, "keyspace", "alter", "e", "--conflict-journal", "20");
     assertPrinted("a node runs an earlier release");
     kv(5, "keyspace", "create", "f", "--mode", "eventual", "--conflict-journal", "20");
-    assertPrinted("kv keyspace alter f --conflict-journal 20");
+    assertPrinted(
+        "kv keyspace alter --server " + cluster.address("n1") + " f --conflict-journal 20");
   }
 
   @Test

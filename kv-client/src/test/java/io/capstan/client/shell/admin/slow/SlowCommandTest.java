@@ -126,7 +126,9 @@ final class SlowCommandTest {
 
     assertEquals("", kv(0, "--keyspace", "k"));
     assertContains(
-        "The threshold is 5.0 ms. To change it for a while, run: kv admin setting log-slow-requests=5ms --for 10m",
+        "The threshold is 5.0 ms. To change it for a while, run: kv admin setting --server "
+            + cluster.address("n1")
+            + " log-slow-requests=5ms --for 10m",
         terminal.err());
     assertContains("No slow requests were found in keyspace k. ", terminal.err());
     assertEquals("", kv(0, "--since", "1h", "--node", "n1"));
