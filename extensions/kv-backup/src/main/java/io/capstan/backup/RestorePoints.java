@@ -157,7 +157,9 @@ final class RestorePoints {
             .max(Comparator.comparingLong(Window::untilMillis));
     Optional<Window> after =
         widest.stream().filter(window -> window.fromMillis() > millis).findFirst();
-    String follow = repository.command("follow") + " --once";
+    String follow =
+        repository.command("follow")
+            + " --once   with the --server or --dir of the cluster that was backed up";
     if (before.isEmpty()) {
       return after
           .map(first ->

@@ -89,9 +89,10 @@ class ConsumerCommandsIT {
     expect(0, "put o\u001b1 v -k orders", "");
     String change = failAtTheFirstChange(client, store, mailer);
     String command = skip + " --change " + change + " --yes";
-    expect(0, list, "(?s)mailer +failing.*of key o\\\\u001b1\n  no\\\\nluck\n.*kv " + command);
+    String suggested = "kv " + command.replace("skip ", "skip --server \\S+ ");
+    expect(0, list, "(?s)mailer +failing.*of key o\\\\u001b1\n  no\\\\nluck\n.*" + suggested);
     expect(0, list + " --json", "failing.*\"change\":\"" + change + "\",\"key\":\"o.*luck");
-    expect(2, skip + " --yes", "kv " + command);
+    expect(2, skip + " --yes", suggested);
     expect(2, skip + " --change " + change, "--yes");
     expect(3, skip + " --change 1 --yes", "nothing was skipped");
     expect(0, command + " --json", "\"skipped\":\"" + change);

@@ -25,7 +25,7 @@ public final class SuggestedCommands {
   private static final Pattern COMMAND =
       Pattern.compile(
           QUOTED
-              + "|(?<![^\\s(])(?<!\\b(?:by|another|which|that) )"
+              + "|(?<![^\\s(])(?<!\\b(?:by|another|which|that|lacks|\\d's) )"
               + "kv(?= ([a-z][a-z-]*+)(?! (?:is|has|does)\\b))");
 
   private static final Pattern NEXT_WORD = Pattern.compile(" ([a-z][a-z-]*)");

@@ -39,6 +39,8 @@ class SuggestedCommandsTest {
       value = {
         "--json | see: kv keyspace list",
         "--dir=a | see: kv help",
+        "--dir=a | its release lacks kv admin usage, and release 2's kv status",
+        "--dir=a | run: kv status   with the --server or --dir of another cluster",
         "--dir=a | the key \"see kv status\" was not written by kv export",
         "--dir=a | kv load does not interpret escapes",
         "--dir=a | create one: kv up --regions eu,us --dir OTHER",

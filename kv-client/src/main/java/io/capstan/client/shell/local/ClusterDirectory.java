@@ -240,7 +240,7 @@ public record ClusterDirectory(Path root) {
       if (lock == null) {
         channel.close();
         throw CommandFailed.unavailable(
-            "another kv up, kv down or kv region is running in " + root,
+            "another kv command (up, down or region) is running in " + root,
             "wait for it, then try again");
       }
       return lock;
