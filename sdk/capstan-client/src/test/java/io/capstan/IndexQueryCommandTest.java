@@ -114,7 +114,9 @@ class IndexQueryCommandTest {
   void anEmptyResultShowsWhatTheIndexHoldsAndOmits() {
     String time = "in one row of the index, /t is \"2026-03-05T10:15Z\"";
     String omitted =
-        "the index omits 5 rows with a missing, null or oversized field; see: kv index list k";
+        "the index omits 5 rows with a missing, null or oversized field; see: kv index list --server "
+            + address
+            + " k";
     assertNotes("time --from 1772323200", time, omitted);
     assertNotes("time 2026-03-06 --keys-only", time, omitted);
     assertNotes(
