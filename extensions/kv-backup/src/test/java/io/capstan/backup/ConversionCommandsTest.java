@@ -227,7 +227,9 @@ class ConversionCommandsTest {
 
     assertContains(kv(0, "keyspace rename files media --plan"), "Consumer thumbnails keeps");
     assertContains(
-        kv(0, "keyspace convert files --pin --yes"), "5 rows, 5.2 MB", "reset thumbnails -k files");
+        kv(0, "keyspace convert files --pin --yes"),
+        "5 rows, 5.2 MB",
+        bank.suggested("consumer reset", "thumbnails -k files"));
     assertContains(kv(0, "consumer list"), "needs-reset");
     kv(0, "consumer reset thumbnails -k files --to scan --yes");
     assertFalse(kv(0, "consumer list").contains("needs-reset"));
