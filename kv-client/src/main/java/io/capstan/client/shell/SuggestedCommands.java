@@ -31,7 +31,7 @@ public final class SuggestedCommands {
   private static final Pattern NEXT_WORD = Pattern.compile(" ([a-z][a-z-]*)");
 
   /** Matches the rest of a command that chooses its own cluster, or needs none. */
-  private static final Pattern COMPLETE =
+  private static final Pattern OWN_OPTION =
       Pattern.compile("(?:[^;(,]|,(?! )){0,200}? --(?:server|dir|help)(?![\\w-])");
 
   private final Map<String, String> defaults;
@@ -89,7 +89,7 @@ public final class SuggestedCommands {
         command = next;
         end = word.end();
       }
-      if (!COMPLETE.matcher(text).region(end, text.length()).lookingAt()) {
+      if (!OWN_OPTION.matcher(text).region(end, text.length()).lookingAt()) {
         result.append(text, copied, end).append(acceptedBy(command));
         copied = end;
       }

@@ -155,7 +155,8 @@ public final class DoctorCommand implements Callable<Integer> {
         terminal.err(),
         terminal.interactive(),
         environment,
-        terminal.shared());
+        terminal.shared(),
+        terminal.suggestions());
   }
 
   private ClusterSurvey.Result survey(Terminal via) {
