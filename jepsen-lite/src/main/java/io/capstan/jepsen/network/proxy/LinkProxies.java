@@ -56,7 +56,7 @@ public final class LinkProxies implements AutoCloseable {
   private final Map<Route, ProxiedPort> proxies = new ConcurrentHashMap<>();
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
-          1, Threads.daemon("proxy-network"), NioIoHandler.newFactory());
+          1, ThreadPriority.raised(Threads.daemon("proxy-network")), NioIoHandler.newFactory());
   private volatile boolean proxiesAllClients;
   private volatile Map<String, Place> places = Map.of();
   private volatile Map<Link, LinkGate> gates = Map.of();

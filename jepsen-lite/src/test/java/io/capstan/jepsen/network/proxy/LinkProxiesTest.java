@@ -15,6 +15,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Uses a server socket as node n2, with clients colocated with n1 and n2. */
 @Timeout(600)
@@ -124,5 +128,21 @@ class LinkProxiesTest {
       far.setSoTimeout(SILENCE_MILLIS);
       assertThrows(SocketTimeoutException.class, far.getInputStream()::read);
     }
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
+  void onlyTheProxiesThreadGetsAHigherPriorityWhereThatIsAllowed() throws Exception {
+    int usual = niceOfThisThread();
+    Process probe = new ProcessBuilder("sh", "-c", "renice -n -10 -p $$").start();
+    int expected = probe.waitFor() == 0 ? -10 : usual;
+    assertEquals(expected, links.eventLoop().submit(LinkProxiesTest::niceOfThisThread).get());
+    assertEquals(usual, niceOfThisThread());
+  }
+
+  /** Returns field 19 of the thread's status. Field 3 is the first after the name. */
+  private static int niceOfThisThread() throws IOException {
+    String status = Files.readString(Path.of("/proc/thread-self/stat"));
+    return Integer.parseInt(status.substring(status.lastIndexOf(')') + 2).split(" ", -1)[19 - 3]);
   }
 }
